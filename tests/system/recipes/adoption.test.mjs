@@ -1,31 +1,31 @@
-// A live site follows docs/https.md and docs/go-live.md, while its logged-in users keep reading and ordering in Chromium.
+// A live site follows docs/https.md, and then the way back, while its logged-in users keep reading and ordering in Chromium.
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
-import { readPage } from '../../support/markdown.mjs';
 import { eventually, until } from '../../support/wait.mjs';
-import { paste } from './first-page.mjs';
-import { newBff, OLD_BFF, PRINTED } from './live-bff.mjs';
-import { FIRST_DEPLOY, LiveSite, OLD_POLICY } from './live-site.mjs';
-import { replace, stepsOf } from './page.mjs';
-import { readHttps } from './start-https.mjs';
+import { oldBff } from './live-bff.mjs';
+import { LiveSite } from './live-site.mjs';
+import { onlyOn, readHttps } from './start-https.mjs';
 import { readerTest } from './start-reader.mjs';
 
-const DOCTOR = stepsOf(readHttps().check).at(-1).command;
+const { setupLoop } = readHttps();
+const KINDS = ['cookies', 'token'].flatMap((login) => ['axios', 'fetch'].map((caller) => ({ login, caller })));
 
-/** Ada and Bob will load the new app. Carl will not, and nor will Ada's second tab. */
-async function openWithUsers(reader) {
-  const live = new LiveSite(reader);
-  const users = await live.open();
-  const [ada, bob, carl] = [await users.logIn('ada'), await users.logIn('bob'), await users.logIn('carl')];
-  const oldTab = await users.openBeside(ada);
-  for (const tab of users.tabs) tab.work();
-  return { live, users, ada, bob, carl, oldTab };
+const work = (tabs) => tabs.forEach((tab) => tab.work());
+const statusesOf = (failures) => new Set(failures.map(({ status, message }) => status ?? message));
+
+/** Deploys a BFF while the tabs work. Only a restart may fail their requests, and with `logsOut` the logout, after which they log in again. */
+async function deployUnder(live, tabs, code, logsOut) {
+  const failures = await live.users.failuresIn(() => live.deployBff(code), tabs);
+  assert.deepEqual([...statusesOf(failures)].filter((status) => status !== 502 && !(logsOut && status === 401)), []);
+  for (const tab of tabs) assert.equal(await tab.whoIsLoggedIn(), logsOut ? 401 : tab.user);
+  if (logsOut) for (const tab of tabs) await tab.logIn();
+  work(tabs);
+  return failures.filter(({ status }) => status === 502).length;
 }
 
-/** Deploys the app, which must leave the client off for users who load it. */
-async function deployAppTurnedOff(live, tabs) {
-  await live.deployApp();
+/** For users who load it, the app must neither use nor contact the hosts' names. */
+async function assertClientIsOff(tabs) {
   for (const tab of tabs) {
     await tab.reload();
     await tab.assertAtOrigin();
@@ -33,122 +33,118 @@ async function deployAppTurnedOff(live, tabs) {
   }
 }
 
-/** Follows the steps with a mistake, up to the trial. Only the developer may notice it. */
-async function tryWithMistake(reader, { policy, bff }, assertTrialFails) {
-  const { live, users, ada, bob } = await openWithUsers(reader);
-  const customers = [...users.tabs];
-  await live.prepareProxies(policy);
-  await live.deployBff(bff);
-  await live.startAgents();
-  await ada.succeed('post', '/api/cart');
-  await deployAppTurnedOff(live, [ada, bob]);
+async function passTrial(live) {
+  const developer = await live.beginTrial();
+  await developer.logIn();
+  await developer.untilAtHost();
+  await developer.act();
+  await developer.logInAgain();
+  await developer.act();
+  assert.deepEqual(developer.messages.filter((text) => /glbp|blocked|Policy/i.test(text)), []);
+}
 
-  await assertTrialFails(await live.beginTrial());
-  await ada.reload();
+/** The user's login must hold at another host too. */
+async function moveByDrain(live, tab) {
+  const host = await tab.untilAtHost();
+  await live.reader.paste(`ssh ${host} sudo glbpctl drain all`);
+  await eventually(async () => assert.notEqual(await tab.untilAtHost(), host));
+  await live.reader.paste(`ssh ${host} sudo glbpctl undrain all`);
+}
+
+/**
+ * Ada and Bob load each new app. Carl never does, and nor does Ada's second tab. Dora is away until the client is on, and Fay then takes
+ * over her browser. Eve leaves a shared computer at the deploy of the BFF, and Gus logs in there and out again.
+ */
+async function adoptAndGoBack(live, t) {
+  const { kind, reader } = live;
+  const hasCookies = kind.login === 'cookies';
+  const users = await live.open();
+  const [ada, bob, carl, dora, eve] = await Promise.all(['ada', 'bob', 'carl', 'dora', 'eve'].map((user) => users.logIn(user)));
+  await dora.page.goto('about:blank');
+
+  const inControl = await deployUnder(live, [ada, bob, carl], oldBff(kind), false);
+  assert.ok(inControl > 0, 'the control: without glbpd, the same deploy fails requests');
+  const oldTab = await users.openBeside(ada);
+  const inAdoption = await deployUnder(live, [ada, bob, carl], undefined, hasCookies);
+  oldTab.work();
+  assert.equal(await eve.whoIsLoggedIn(), hasCookies ? 401 : 'eve');
+  assert.ok((await eve.page.context().cookies()).every(({ name }) => name !== 'connect.sid'));
+
+  await live.prepareHosts();
+  await live.startAgents();
+  await live.deployApp('trial');
+  await assertClientIsOff([ada, bob]);
+  await reader.app.checkTypes();
+  await passTrial(live);
   await ada.assertAtOrigin();
-  await users.assertUnharmed(customers);
-  return { live, users, ada, customers };
+
+  await live.deployApp('on');
+  for (const tab of [ada, bob, dora, eve]) await tab.reload();
+  await moveByDrain(live, ada);
+  await bob.untilAtHost();
+  await bob.logInAgain();
+  assert.equal(await dora.whoIsLoggedIn(), hasCookies ? 401 : 'dora');
+  await dora.logIn('fay');
+  await eve.logIn('gus');
+  await eve.untilAtHost();
+  await eve.logOut();
+
+  await live.deployApp('off');
+  await assertClientIsOff([ada, bob, dora]);
+  await live.rollBackApp();
+  for (const tab of [ada, bob, dora, eve]) await tab.reload();
+  await oldTab.rest();
+  await deployUnder(live, [ada, bob, carl, dora], oldBff({ ...kind, secret: 'second' }), hasCookies);
+  assert.equal(await eve.whoIsLoggedIn(), 401, 'no login has returned to the shared computer');
+  await oldTab.act();
+  t.diagnostic(`${await users.assertUnharmed()} requests; the restarts failed ${inControl} in the control, and ${inAdoption} in the adoption`);
+}
+
+/** The users of a site with tokens, which no step logs out. */
+async function openWithCustomers(reader) {
+  const live = new LiveSite(reader, { login: 'token' });
+  const users = await live.open();
+  return { live, users, customers: [await users.logIn('ada'), await users.logIn('bob')] };
 }
 
 describe('a live site', SIDE_BY_SIDE, () => {
-  readerTest('adopts glbpd and goes back, with no failed request and no logout', 3, async (reader, site, t) => {
-    const { live, users, ada, bob, carl } = await openWithUsers(reader);
-    const dora = await users.logIn('dora');
-    await dora.page.goto('about:blank');
+  for (const kind of KINDS)
+    readerTest(`with ${kind.login} and ${kind.caller} adopts glbpd and goes back`, 3, (reader, site, t) => adoptAndGoBack(new LiveSite(reader, kind), t));
 
-    await live.prepareProxies();
-    await Promise.all([live.deployBff(), carl.logInAgain()]);
-    await live.startAgents();
-    await live.checkServers();
-    assert.equal((await reader.paste(DOCTOR)).trim(), 'nothing is wrong');
+  readerTest('that forgets its Content-Security-Policy learns that from the command and the trial', 3, async (reader, site) => {
+    const { live, users, customers } = await openWithCustomers(reader);
+    const [ada] = customers;
+    await live.deployBff();
+    work(customers);
+    await live.prepareHosts({ forgetsPolicy: true });
+    let output = '';
+    for (const { name } of site.hosts) output += await reader.paste(onlyOn(name, setupLoop));
+    assert.match(output, /Content-Security-Policy blocks requests to https:\/\/bff-\d\.shop\.example\.com/);
 
-    // The BFF sets Ada's session cookie again, but not Bob's.
-    await ada.succeed('post', '/api/cart');
-    await deployAppTurnedOff(live, [ada, bob]);
-    await reader.app.checkTypes();
-
+    await live.deployApp('trial');
+    await assertClientIsOff(customers);
     const developer = await live.beginTrial();
-    await developer.untilAtHost();
-    await developer.act();
-    await developer.logInAgain();
-    await developer.act();
-    assert.deepEqual(developer.messages.filter((text) => /glbp|blocked|Policy/i.test(text)), []);
-    await ada.assertAtOrigin();
-
-    // Dora was away all the time, and returns to the new app.
-    await live.turnOn();
-    for (const tab of [ada, bob, dora]) await tab.reload();
-    dora.work();
-    await ada.untilAtHost();
-    await bob.assertAtOrigin();
-    await bob.logInAgain();
-    await bob.reload();
-    await bob.untilAtHost();
-
-    // This login exists only in the copies of the cookies.
-    await bob.logInAgain();
-    await live.turnOff();
-    await bob.untilAtOrigin();
-    await ada.untilAtOrigin();
-    await live.rollBackApp();
-    for (const tab of [ada, bob, dora]) await tab.reload();
-
-    // Once the logins from that time have ended, the old BFF can return too.
-    await bob.logInAgain();
-    await ada.meanwhile(() => ada.succeed('post', '/api/cart'));
-    await live.deployBff(OLD_BFF);
-    for (const tab of [ada, bob, dora]) await tab.reload();
-    t.diagnostic(`${await users.assertUnharmed()} requests`);
-  });
-
-  readerTest('fails requests in a plain restart, which is the control for the detour', 3, async (reader) => {
-    const { live, users } = await openWithUsers(reader);
-    await live.prepareProxies();
-    await live.deployBff(newBff(), FIRST_DEPLOY.replaceAll(/detour bff-\d bff-\d && | && end_detour bff-\d/g, ''));
-    await until('a request fails', () => users.tabs.some(({ failures }) => failures.length > 0));
-  });
-
-  readerTest('that forgets its Content-Security-Policy learns that from doctor and the trial', 3, async (reader) => {
-    const { live, users, ada, customers } = await tryWithMistake(reader, { policy: OLD_POLICY }, async (developer) => {
-      assert.match(await reader.paste(DOCTOR), /^note: .*Content-Security-Policy blocks requests to https:\/\/bff-1\.example\.com/m);
-      await developer.act();
-      await eventually(() => assert.match(developer.messages.join('\n'), /glbp: .*Content-Security-Policy/));
-      await developer.assertAtOrigin();
-    });
+    await developer.logIn();
+    await eventually(() => assert.match(developer.messages.join('\n'), /glbp: .*Content-Security-Policy/));
 
     // Even with the client on, the page's own origin in `gateways` keeps the app working.
-    await live.turnOn();
+    await live.deployApp('on');
     await ada.reload();
-    ada.work();
     await until('the client meets the policy', () => ada.messages.some((text) => /glbp: .*Content-Security-Policy/.test(text)));
     await ada.meanwhile(() => ada.act());
     await users.assertUnharmed(customers);
   });
 
-  readerTest('that forgets CORS learns that from doctor and the trial', 3, async (reader, site) => {
-    const withoutCors = newBff({ cors: PRINTED.cors.replace(/^app\.use\(cors.*\n/m, '') });
-    await tryWithMistake(reader, { bff: withoutCors }, async (developer) => {
-      const { code, output } = await paste(site, DOCTOR);
-      assert.deepEqual([code, /CORS/.test(output)], [1, true], output);
-      await developer.act();
-      await eventually(() => assert.match(developer.messages.join('\n'), /blocked by CORS policy/));
-    });
-  });
+  readerTest('that forgets to change its BFF learns that from the command, and can repeat it', 3, async (reader, site) => {
+    const { live, users, customers } = await openWithCustomers(reader);
+    work(customers);
+    await live.prepareHosts();
+    const { code, output } = await reader.attempt(setupLoop);
+    assert.deepEqual([code, /^problem: .*\/health/m.test(output)], [1, true], output);
+    assert.equal((await site.hosts[0].root.attempt('systemctl is-active glbpd || test -e /etc/nginx/glbpd')).code, 1);
 
-  readerTest('keeps its users at a neighbour if the new BFF is broken', 3, async (reader, site) => {
-    const { live, users } = await openWithUsers(reader);
-    await live.prepareProxies();
-    const before = await site.hosts[1].root.run('cat /run/bff.pid');
-    await site.each(({ root }) => root.save("throw new Error('broken')", '/run/bff/server.mjs'));
-    const impatient = replace(readPage('docs/https.md').code({ containing: 'detour() {' }), 'sleep 30', 'sleep 3').replace('--retry 60', '--retry 2');
-    await assert.rejects(live.paste(`${impatient}\n(${FIRST_DEPLOY})`), /curl: \(7\)/);
-    assert.equal(await site.hosts[1].root.run('cat /run/bff.pid'), before);
-
-    // The BFF of bff-1 is down, so no detour may lead there.
-    await assert.rejects(live.paste('detour bff-3 bff-1 || false'));
-    assert.deepEqual(await site.each(({ root }) => root.run('find /run -maxdepth 1 -name "detour-*"')), ['/run/detour-shop.example.com-to-bff-2\n', '', '']);
-
-    await live.deployBff();
+    await deployUnder(live, customers, undefined, false);
+    await live.startAgents();
     await users.assertUnharmed();
   });
 });

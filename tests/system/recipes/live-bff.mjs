@@ -1,21 +1,15 @@
-// The BFF of a site that has users: Express, with a shared session store and an XSRF cookie. Its later version has the blocks of docs/https.md.
+// The BFF of a site that has users: Express, with logins in a shared store. Its later version has the blocks of docs/https.md.
 import { readPage } from '../../support/markdown.mjs';
+import { OLD_COOKIES, RENAMED_COOKIES } from '../../support/renaming.mjs';
 
-const step = readPage('docs/https.md').section(/^3\. /);
-const codeOf = (title) => step.section(title).code({ language: 'js' });
-
-export const PRINTED = {
-  cors: codeOf('Add CORS'),
-  health: codeOf('Add `/health`'),
-  cookies: codeOf('Let the cookies reach every host'),
-  exit: codeOf('Finish requests before an exit'),
-};
+const GATEWAY = readPage('docs/https.md').code({ language: 'js', containing: 'glbpGateway(' });
+const LISTEN = "app.set('trust proxy', 1)\nconst server = app.listen(3000, '127.0.0.1')\n";
 
 /** While this file exists on a host, the database does not respond to that host. */
 export const DATABASE_LOST = '/run/bff/database-lost';
 
 /** /run/logs is the same folder on all hosts, so it serves as their database. */
-const START = `
+const start = (secret) => `
 import { randomUUID } from 'node:crypto'
 import { appendFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
@@ -33,41 +27,66 @@ class SharedStore extends session.Store {
   }
   destroy(id, done) { done(rmSync(fileOf(id), { force: true })) }
 }
+const store = new SharedStore()
+const options = { secret: '${secret}', store, resave: false, saveUninitialized: false, cookie: { secure: true, maxAge: 3_600_000 } }
 const app = express()
-app.set('trust proxy', 1)
 `;
 
-/** Each response to a user repeats the XSRF cookie. The session cookie is set only when the session changes. */
-const ROUTES = `
-app.use(session({ secret: 'shared', store: new SharedStore(), resave: false, saveUninitialized: false, cookie: { secure: true, maxAge: 3_600_000 } }))
+/** The last of the stream's two lines comes only when the file /run/logs/stream-ends exists. */
+const PUBLIC_ROUTES = `
 app.get('/api/hello', (request, response) => response.json({ host: hostname() }))
+app.get('/api/internal/caller', (request, response) => response.json({ address: request.ip }))
+app.get('/api/stream', (request, response) => {
+  response.set('X-Accel-Buffering', 'no').write('first\\n')
+  const timer = setInterval(() => existsSync('/run/logs/stream-ends') && (clearInterval(timer), response.end('last\\n')), 100)
+})
+`;
+
+/** Each kind rejects a request without a login, and otherwise sets `request.user`. */
+const LOGINS = {
+  /** Each response to a user repeats the XSRF cookie. The session cookie is set only at a login. */
+  cookies: (setUp) => `${setUp}
 app.post('/api/login/:user', (request, response) => request.session.regenerate(() => {
   Object.assign(request.session, { user: request.params.user, token: randomUUID() })
-  response.cookie('XSRF-TOKEN', request.session.token).end()
+  setXsrf(response, request.session.token).json({})
 }))
 app.use((request, response, next) => {
-  if (!request.session.user) return response.sendStatus(401)
+  request.user = request.session.user
+  if (!request.user) return response.sendStatus(401)
   if (request.method === 'POST' && request.get('X-XSRF-TOKEN') !== request.session.token) return response.sendStatus(403)
   next()
 })
-app.post('/api/logout', (request, response) => request.session.destroy(() => response.clearCookie('connect.sid').clearCookie('XSRF-TOKEN').end()))
+app.post('/api/logout', (request, response) => request.session.destroy(() => clearLogin(response).json({})))
 app.use((request, response, next) => {
-  response.cookie('XSRF-TOKEN', request.session.token)
+  setXsrf(response, request.session.token)
   next()
 })
-app.get('/api/me', (request, response) => response.json({ user: request.session.user, host: hostname() }))
-app.post('/api/cart', (request, response) => response.json(request.session.cart = randomUUID()))
+`,
+  token: () => `
+app.post('/api/login/:user', (request, response) => {
+  const token = randomUUID()
+  store.set(token, request.params.user, () => response.json({ token }))
+})
+const tokenOf = (request) => request.get('Authorization')?.replace('Bearer ', '')
+app.use((request, response, next) => store.get(tokenOf(request), (error, user) => {
+  request.user = user
+  return user ? next() : response.sendStatus(401)
+}))
+app.post('/api/logout', (request, response) => store.destroy(tokenOf(request), () => response.json({ token: '' })))
+`,
+};
+
+const USER_ROUTES = `
+app.get('/api/me', (request, response) => response.json({ user: request.user, host: hostname() }))
 app.post('/api/orders/:id', (request, response) => {
   appendFileSync('/run/logs/orders', request.params.id + '\\n')
-  setTimeout(() => response.json({ user: request.session.user, host: hostname() }), Number(request.query.ms ?? 100))
+  setTimeout(() => response.json({ user: request.user, host: hostname() }), Number(request.query.ms ?? 100))
 })
-const server = app.listen(3000, '127.0.0.1')
 `;
 
-export const OLD_BFF = START + ROUTES;
-
-/** `changes` replaces some of the printed blocks. */
-export function newBff(changes = {}) {
-  const { cors, health, cookies, exit } = { ...PRINTED, ...changes };
-  return START + cors + health + cookies + ROUTES + exit;
+/** `login` is 'cookies' or 'token'. `cookies` has the form of ../../support/renaming.mjs, and `listen` is the end of the file. */
+export function oldBff({ login = 'cookies', secret = 'first', cookies = OLD_COOKIES, listen = LISTEN } = {}) {
+  return start(secret) + PUBLIC_ROUTES + LOGINS[login](cookies) + USER_ROUTES + listen;
 }
+
+export const newBff = (settings) => oldBff({ cookies: RENAMED_COOKIES, listen: GATEWAY, ...settings });

@@ -1,156 +1,105 @@
-// A site that has HTTPS, a Content-Security-Policy and users, and the steps of docs/https.md and docs/go-live.md that add glbpd to it.
+// A site that has HTTPS, a Content-Security-Policy and users, and the steps of docs/https.md that add glbpd to it.
 import assert from 'node:assert/strict';
-import { rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { SHOP_WITH_INCLUDES } from '../../support/https-setup.mjs';
 import { readPage } from '../../support/markdown.mjs';
-import { withoutSwitch } from '../../support/switch.mjs';
-import { eventually } from '../../support/wait.mjs';
-import { newBff, OLD_BFF } from './live-bff.mjs';
+import { newApp, oldApp } from './live-app.mjs';
+import { newBff, oldBff } from './live-bff.mjs';
 import { Users } from './live-users.mjs';
-import { pathOf, replace, stepsOf } from './page.mjs';
-import { deployBff, installNginx, reconfigure } from './start-hosts.mjs';
-import { copyCertificate, readHttps } from './start-https.mjs';
+import { replace } from './page.mjs';
+import { deployBff, deployBffTo, installNginx, reconfigure } from './start-hosts.mjs';
+import { copyCertificate, readHttps, runSetup } from './start-https.mjs';
 
-const https = readPage('docs/https.md');
-const goLive = readPage('docs/go-live.md');
-const { fiveLines, limits } = readHttps();
-const [prepare, existing, agents, check] = [/^1\. /, 'An existing nginx site', /^4\. /, /^5\. /].map((title) => https.section(title));
-const [addClient, tryClient] = [/^1\. /, /^2\. /].map((title) => goLive.section(title));
+const page = readPage('docs/https.md');
+const { limits, createKey, setupLoop } = readHttps();
+const [prepare, trial] = [/^1\. /, /^5\. /].map((title) => page.section(title));
 
 /** The hosts have no /var/www of their own. */
-const inRun = (text) => replace(text, '/var/www', '/run');
-const SHOP = inRun(existing.code({ containing: '# shop.conf' }));
-const SHOP_PATH = '/etc/nginx/conf.d/shop.conf';
-const withPolicy = (block, policy) => replace(block, 'server {\n', `server {\nadd_header Content-Security-Policy "${policy}";\n`);
-export const OLD_POLICY = "default-src 'self'";
+export const inRun = (text) => replace(text, '/var/www', '/run');
+const SHOP = inRun(SHOP_WITH_INCLUDES);
+export const SHOP_PATH = '/etc/nginx/conf.d/shop.conf';
+const OLD_POLICY = "default-src 'self'";
 const NEW_POLICY = prepare.spans.find((span) => span.startsWith(`${OLD_POLICY};`)) ?? assert.fail('docs/https.md prints no policy');
-
-/** No request of these users takes longer than a second, so the detour waits less than the page says. */
-const FUNCTIONS = replace(https.code({ containing: 'detour() {' }), 'sleep 30', 'sleep 3');
-export const FIRST_DEPLOY = https.code({ containing: 'end_detour bff-3' });
-const SWITCH_LOOP = inRun(tryClient.code({ language: 'sh' }));
-
-const OLD_WORKER_MS = 300_000;
-
-const OLD_APP = { 'src/http.ts': "import axios from 'axios'\nexport const http = axios.create()\n", 'src/main.ts': "import './http'\n" };
-const NEW_APP = { ...OLD_APP, ...Object.fromEntries(addClient.codes('ts').map((file) => [pathOf(file), file])) };
 
 /** The site's name leads to one host after another, connection by connection. */
 const SITE_ADDRESS = '10.9.0.254';
 const ROUND_ROBIN = `table ip site { chain incoming { type nat hook prerouting priority -100;
   ip daddr ${SITE_ADDRESS} tcp dport 443 dnat to numgen inc mod 3 map { 0: 10.0.0.1, 1: 10.0.0.2, 2: 10.0.0.3 }; }; }`;
-/** The administrator's machine has no DNS. */
-const RESOLVE = 'curl() { command curl --resolve bff-1.example.com:443:10.0.0.1 "$@"; }';
 
 export class LiveSite {
-  constructor(reader) {
-    Object.assign(this, { reader, site: reader.site });
+  /** `login` and `caller` are those of ./live-app.mjs. `edit` makes the site's nginx file differ from the example's. */
+  constructor(reader, { login = 'cookies', caller = 'axios', edit = (file) => file } = {}) {
+    Object.assign(this, { reader, site: reader.site, kind: { login, caller }, edit });
+  }
+
+  #nginxFile(block, policy) {
+    return this.edit(replace(block, 'server {\n', `server {\nadd_header Content-Security-Policy "${policy}";\n`));
   }
 
   /** Starts the site as it is before glbpd. Resolves with its users. */
   async open() {
     const { reader, site } = this;
-    const block = site.share('shop.conf', withPolicy(replace(SHOP.replaceAll(/^.*# add this\n/gm, ''), fiveLines, ''), OLD_POLICY));
+    const file = site.share('shop.conf', this.#nginxFile(SHOP.replaceAll(/^.*# add this\n/gm, ''), OLD_POLICY));
     await copyCertificate(site, SHOP);
     await site.each(async (host) => {
       await installNginx(host);
       await host.root.run(`mkdir /run/shop; echo 10.0.0.${host.number} shop.example.com >>/etc/hosts`);
-      await reconfigure(host, `cp ${block} ${SHOP_PATH}`);
+      await reconfigure(host, `cp ${file} ${SHOP_PATH}`);
     });
-    await deployBff(site, OLD_BFF);
-    await this.deployApp(OLD_APP);
+    await deployBff(site, oldBff(this.kind));
+    await this.rollBackApp();
     await site.network.router.run('nft', ROUND_ROBIN);
     this.users = new Users(site, await reader.app.launch(SITE_ADDRESS));
     return this.users;
   }
 
-  /** Pastes a script into the shell in which the reader has defined the page's functions. */
-  paste(script) {
-    return this.reader.paste([RESOLVE, FUNCTIONS, check.code({ language: 'sh' }), script].join('\n'));
+  /** Step 2, with this site's usual deploy: a plain restart on one host after another. */
+  async deployBff(code = newBff(this.kind)) {
+    for (const host of this.site.hosts) await deployBffTo(host, code);
   }
 
-  /** Steps 1 and 2. The hosts already have the agent's files, and tests/system/installation runs the block that installs them. */
-  async prepareProxies(policy = NEW_POLICY) {
-    assert.equal(prepare.code({ language: 'sh' }), readPage('docs/modes/setup.md').section(/^1\. /).code({ language: 'sh' }));
-    const [copy, reload] = existing.codes('sh');
-    this.reader.saveConfig(existing.code({ containing: '# detour.conf' }));
-    await this.paste(copy);
+  /** The policy of step 1, and step 3 up to its loop. The hosts already have the agent's files; tests/system/installation installs the archive. */
+  async prepareHosts({ forgetsPolicy = false } = {}) {
     await this.site.each(async ({ root }) => {
       await root.run(Object.values(limits).join('\n'));
-      await root.save(withPolicy(SHOP, policy), SHOP_PATH);
+      await root.save(this.#nginxFile(SHOP, forgetsPolicy ? OLD_POLICY : NEW_POLICY), SHOP_PATH);
     });
-    await this.paste(reload);
-    // nginx 1.22 leaves a connection that arrives during a reload at the old worker, for 1,000 requests. A reader edits the BFF meanwhile.
-    await this.site.each(({ root }) => eventually(() => root.run('test "$(pgrep -c -P "$(cat /run/nginx.pid)")" = 1'), OLD_WORKER_MS));
+    await this.reader.paste(createKey);
   }
 
-  /** Step 3. */
-  async deployBff(code = newBff(), command = FIRST_DEPLOY) {
-    const pids = () => this.site.each(({ root }) => root.run('cat /run/bff.pid'));
-    const before = await pids();
-    await this.site.each(async ({ root }) => {
-      await root.run(`cp '${resolve('deploy/install/share-cookies.mjs')}' /run/bff`);
-      await root.save(code, '/run/bff/server.mjs');
-    });
-    // Each host's line is pasted by itself, because a command has a time limit.
-    for (const line of command.trim().split(/ &&\n/)) await this.paste(line);
-    assert.deepEqual((await pids()).filter((pid) => before.includes(pid)), [], 'every BFF has restarted');
-  }
-
-  /** Step 4, without its check. */
+  /** The loop of step 3. */
   async startAgents() {
-    this.reader.saveConfig(agents.code({ language: 'jsonc' }));
-    await this.paste(agents.code({ language: 'sh' }));
+    await runSetup(this.reader, setupLoop);
     await this.reader.roles();
   }
 
-  /** The checks of steps 4 and 5. */
-  async checkServers() {
-    await this.reader.type(agents.code({ language: 'console' }));
-    for (const { command, output } of check.codes('console').flatMap(stepsOf)) {
-      const printed = await this.paste(command);
-      if (command.startsWith('headers')) assert.deepEqual(printed.trim().split(/\s*\n/), output, command);
-    }
-  }
-
-  /** Step 1 of Go live. */
-  async deployApp(sources = NEW_APP) {
-    await this.reader.app.build(sources, sources === OLD_APP ? '' : addClient.code({ language: 'html' }));
+  /** Deploys the app with these files. */
+  async publish(sources) {
+    await this.reader.app.build(sources);
     await this.site.each(({ root }) => root.run(`cp -r ${this.site.dir}/shop/dist/. /run/shop`));
   }
 
-  rollBackApp() {
-    return this.deployApp(OLD_APP);
+  /** Steps 4 and 5. `stage` is 'trial', 'on' or 'off'. */
+  deployApp(stage = 'on') {
+    return this.publish(newApp(this.kind, stage));
   }
 
-  /** The start of step 2. Resolves with the developer's tab. */
+  rollBackApp() {
+    return this.publish(oldApp(this.kind));
+  }
+
+  /** The start of step 5. Resolves with the developer's tab. */
   async beginTrial() {
-    const tab = await this.users.logIn('developer');
-    await tab.page.evaluate(tryClient.code({ language: 'js' }));
+    const tab = await this.users.visit('developer');
+    await tab.page.evaluate(trial.code({ language: 'js' }));
     await tab.reload();
     return tab;
   }
 
-  turnOn() {
-    return this.paste(SWITCH_LOOP);
-  }
-
-  turnOff() {
-    return this.paste(replace(SWITCH_LOOP, 'echo on', tryClient.spans.find((span) => span.startsWith('echo '))));
-  }
-
-  /** Step 7. */
-  removeSwitch() {
-    rmSync(join(this.site.dir, 'shop/src/switch.ts'));
-    return this.deployApp({ ...OLD_APP, 'src/http.ts': withoutSwitch(NEW_APP['src/http.ts']) });
-  }
-
-  /** All steps up to the rehearsal. */
+  /** All steps. They log out a user who has cookies. */
   async adopt() {
-    await this.prepareProxies();
     await this.deployBff();
+    await this.prepareHosts();
     await this.startAgents();
     await this.deployApp();
-    await this.turnOn();
   }
 }

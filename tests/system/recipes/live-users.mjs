@@ -1,14 +1,12 @@
 // The users of ./live-site.mjs, whose tabs keep reading and ordering.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { HTTPS_SITE } from './start-https.mjs';
 
 const PAUSE_MS = 150;
-/** The app reads its switch once a minute. */
-const SWITCH_MS = 3 * 60_000;
 
 class Tab {
   /** The requests of work() that did not return this user's data. */
@@ -30,10 +28,7 @@ class Tab {
 
   /** Resolves with the status, the data and the URL of the response, or with the error's message. */
   send(method, url) {
-    return this.page.evaluate(([method, url]) => globalThis.http.request({ method, url, validateStatus: null }).then(
-      ({ status, data, request }) => ({ status, data, url: request.responseURL }),
-      ({ message, outcomeUnknown }) => ({ message, outcomeUnknown }),
-    ), [method, url]);
+    return this.page.evaluate(([method, url]) => globalThis.send(method, url).catch(({ message, outcomeUnknown }) => ({ message, outcomeUnknown })), [method, url]);
   }
 
   async succeed(method, url) {
@@ -42,8 +37,21 @@ class Tab {
     return response;
   }
 
-  logIn() {
-    return this.succeed('post', `/api/login/${this.user}`);
+  /** With `user`, another person takes over this browser. */
+  logIn(user = this.user) {
+    this.user = user;
+    return this.succeed('post', `/api/login/${user}`);
+  }
+
+  async logOut() {
+    await this.succeed('post', '/api/logout');
+    assert.equal(await this.whoIsLoggedIn(), 401);
+  }
+
+  /** Resolves with the name of the user whom the BFF sees, or else with the status. */
+  async whoIsLoggedIn() {
+    const { status, data } = await this.send('get', '/api/me');
+    return status === 200 ? data.user : status;
   }
 
   /** Reads and orders once. */
@@ -92,8 +100,7 @@ class Tab {
 
   logInAgain() {
     return this.meanwhile(async () => {
-      await this.succeed('post', '/api/logout');
-      assert.equal((await this.send('get', '/api/me')).status, 401);
+      await this.logOut();
       await this.logIn();
     });
   }
@@ -111,14 +118,12 @@ class Tab {
     const { url } = await this.succeed('get', '/api/me');
     assert.ok(url.startsWith(HTTPS_SITE), `${this.name} uses ${url}`);
   }
-
-  untilAtOrigin() {
-    return eventually(() => this.assertAtOrigin(), SWITCH_MS);
-  }
 }
 
 export class Users {
   tabs = [];
+  /** The orders that a deploy has failed, and that the BFF may or may not have applied. */
+  #interrupted = new Set();
 
   constructor(site, browser) {
     Object.assign(this, { site, browser });
@@ -131,9 +136,14 @@ export class Users {
     return tab;
   }
 
-  /** Resolves with the tab of a new browser profile, in which this user has logged in. */
+  /** Resolves with the tab of a new browser profile. */
+  async visit(user) {
+    return this.#open(user, await this.browser.newContext());
+  }
+
+  /** The same, after this user has logged in. */
   async logIn(user) {
-    const tab = await this.#open(user, await this.browser.newContext());
+    const tab = await this.visit(user);
     await tab.logIn();
     return tab;
   }
@@ -147,13 +157,27 @@ export class Users {
     return readFileSync(join(this.site.dir, 'orders'), 'utf8').split('\n').filter((line) => line === id).length;
   }
 
+  /** Lets these tabs work during a deploy, and then rest. Resolves with the requests that failed meanwhile, which assertUnharmed() then excuses. */
+  async failuresIn(deploy, tabs) {
+    await Promise.all(tabs.map((tab) => tab.rest()));
+    assert.deepEqual(tabs.flatMap(({ failures }) => failures), [], 'requests that failed before the deploy');
+    for (const tab of tabs) tab.work();
+    await deploy();
+    await Promise.all(tabs.map((tab) => tab.rest()));
+    const failures = tabs.flatMap((tab) => tab.failures.splice(0));
+    assert.deepEqual(failures.filter(({ status }) => status === 200), [], "responses with another user's data");
+    for (const { path } of failures) this.#interrupted.add(basename(path));
+    return failures;
+  }
+
   /** Lets all tabs rest. No request of theirs may have failed, and each order must have been applied once. Resolves with the number of requests. */
   async assertUnharmed(tabs = this.tabs) {
     await Promise.all(this.tabs.map((tab) => tab.rest()));
     assert.deepEqual(tabs.flatMap(({ failures }) => failures), []);
     const orders = tabs.flatMap((tab) => tab.orders);
     assert.ok(orders.length > 0);
-    assert.deepEqual(orders.filter((id) => this.timesApplied(id) !== 1), [], 'orders that were not applied once');
+    const isWrong = (id) => (this.#interrupted.has(id) ? this.timesApplied(id) > 1 : this.timesApplied(id) !== 1);
+    assert.deepEqual(orders.filter(isWrong), [], 'orders that were not applied once');
     return 2 * orders.length;
   }
 }

@@ -1,192 +1,228 @@
-// The step on cookies of docs/https.md and the switch of docs/go-live.md, in Chromium and Firefox. ../recipes/adoption.test.mjs has them on real hosts.
+// The renaming of cookies in docs/https.md and docs/sessions.md, in Chromium. Each rule has a control that leaves it out.
+// ../recipes/adoption.test.mjs has the renaming on real hosts.
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import { launch } from '../../support/browser/engines.mjs';
-import { withoutMarkedLines } from '../../support/switch.mjs';
-import { eventually } from '../../support/wait.mjs';
-import { LOGINS, RENAMING } from './cookies/bffs.mjs';
-import { Site } from './cookies/site.mjs';
+import { after, before, test } from 'node:test';
+import { sleep } from '../../support/cluster/sh.mjs';
+import { readPage } from '../../support/markdown.mjs';
+import { OLD_COOKIES, RENAMED_COOKIES, renamedAgain } from '../../support/renaming.mjs';
+import { replace } from '../recipes/page.mjs';
+import { GUARDS, LOGINS, refreshLogin, tokenLogin } from './cookies/bffs.mjs';
+import { HOSTS, launchBrowser, Site } from './cookies/site.mjs';
 
-const everywhere = (site) => site.readAt([site.page, ...site.hosts.slice(0, 3)]);
-const allAre = (value) => Array(4).fill(value);
+const OFF = { enabled: false, xsrfCookieName: 'shop.xsrf' };
+const ON = { ...OFF, enabled: true };
+const [STORE, LONG] = [LOGINS['a session store'], LOGINS['a login cookie of 1,200 characters']].map((login) => ({ login }));
+const TOKEN_FUNCTIONS = readPage('docs/sessions.md').code({ containing: 'deleteToken' });
 
-/** Ada logs in at the new BFF, and gets the client. */
-async function adopt(site, options) {
-  site.deployCopyingBff(options);
+let browser;
+before(async () => { browser = await launchBrowser(); });
+after(() => browser?.close());
+const siteTest = (title, settings, follow) => test(title, async (t) => follow(await new Site(settings).start(t, browser)));
+
+/** Ada is logged in when the BFF changes, and her tab notices that. */
+async function rename(site, code = RENAMED_COOKIES) {
   await site.logIn('ada');
-  await site.turn('on');
-  await site.untilClientIsOn();
+  site.deployBff(code);
+  assert.equal(await site.read(), 401, 'the one logout');
 }
 
-const WITH_EACH_LOGIN = {
-  async 'an earlier login stays valid at the origin, and the next login reaches every host'(site) {
+async function rollBack(site, options) {
+  await site.load();
+  site.deployBff(OLD_COOKIES, options);
+}
+
+for (const [kind, login] of Object.entries(LOGINS)) {
+  siteTest(`${kind}: the control, which keeps its cookies, has its login only at the site's name`, { login }, async (site) => {
     await site.logIn('ada');
-    site.deployCopyingBff();
-    await site.turn('on');
-    await site.assertClientIsOff();
-    assert.deepEqual([await site.write(), await site.write('oldHttp')], ['ada', 'ada']);
+    site.deployBff(OLD_COOKIES);
+    assert.deepEqual(await site.everywhere(), ['ada', 401]);
+  });
 
-    await site.logOut();
-    await site.logIn('bob');
-    await site.load();
-    await site.untilClientIsOn();
-    assert.deepEqual([await site.write(), await site.write('oldHttp')], ['bob', 'bob']);
-    assert.deepEqual(await everywhere(site), allAre('bob'));
-  },
-
-  async 'a logout at a host counts everywhere, also after a rollback'(site) {
-    await adopt(site);
-    await site.logOut();
-    assert.deepEqual(await everywhere(site), allAre(401));
-    site.deployBff();
-    assert.deepEqual(await everywhere(site), allAre(401));
-  },
-
-  async 'old and new BFFs take turns, as in a rolling deploy'(site) {
-    const turns = [() => site.deployCopyingBff(), () => site.deployBff()];
-    for (const [first, second] of [turns, turns.toReversed(), turns]) {
-      for (const user of ['ada', 'bob']) {
-        first();
-        await site.logIn(user);
-        second();
-        assert.equal(await site.write(), user);
-      }
-      await site.logOut();
-      first();
-      assert.equal(await site.write(), 401);
-    }
-  },
-
-  async 'the way back keeps a login that a host has made, in the new app and in the old one'(site) {
-    await adopt(site);
-    await site.logIn('bob');
-    await site.turn('off');
-    await site.assertClientIsOff();
-    assert.deepEqual([await site.write(), await site.write('oldHttp')], ['bob', 'bob']);
-  },
-
-  async 'after a login at a host, an old tab fails one write at most'(site) {
-    await adopt(site);
-    await site.logIn('bob');
-    assert.deepEqual([await site.write('oldHttp'), await site.write('oldHttp')], [403, 'bob']);
-  },
-
-  async 'a rollback of the BFF locks nobody out, and nor does the next deploy'(site) {
-    await adopt(site);
-    await site.logIn('bob');
-    await site.turn('off');
-    site.deployBff();
-    assert.equal(await site.write(), 401, 'the logout that docs/go-live.md states');
-    for (const user of ['carl', 'dora']) {
-      await site.logIn(user);
-      assert.equal(await site.write(), user);
-    }
-
-    site.deployCopyingBff();
-    await site.turn('on');
-    assert.equal(await site.write(), 'dora');
-    await site.logOut();
-    await adopt(site);
-    assert.deepEqual(await everywhere(site), allAre('ada'));
-  },
-
-  async 'a wrong domain locks nobody out, and leaves the client off'(site) {
-    site.deployCopyingBff({ domain: 'example.org' });
+  siteTest(`${kind}: after one logout, a login holds in the old app, and with the client off and on`, { login }, async (site) => {
+    await rename(site);
     await site.logIn('ada');
-    await site.turn('on');
-    await site.assertClientIsOff();
     assert.equal(await site.write(), 'ada');
-  },
-
-  async 'renaming logs a user out once'(site) {
-    site.deployBff({ hasXsrf: false });
-    site.deployApp(withoutMarkedLines);
-    await site.logIn('ada');
-    site.deployBff({ hasXsrf: false, name: RENAMING.name + site.suffix, cookie: { ...RENAMING.cookie, domain: 'shop.test' } });
-    assert.equal(await site.write(), 401);
-
-    await site.logIn('ada');
-    await site.turn('on');
-    await site.untilClientIsOn();
-    assert.deepEqual(await everywhere(site), allAre('ada'));
-    await site.logOut();
-    assert.deepEqual(await everywhere(site), allAre(401));
-  },
-};
-
-const WITH_STORE = {
-  async 'the control: a Domain under the old name prevents every further login'(site) {
-    const name = `sid${site.suffix}`;
-    site.deployBff({ hasXsrf: false, name });
-    await site.logIn('ada');
-    site.deployBff({ hasXsrf: false, name, cookie: { secure: true, domain: 'shop.test' } });
-    await site.logOut();
-    await site.logIn('ada');
-    assert.equal(await site.write(), 401);
-  },
-
-  async 'a switch that hangs or fails keeps its last position, and requests do not wait for it'(site) {
-    await adopt(site);
-    for (const fault of [() => undefined, (response) => response.writeHead(502).end(), (response) => response.destroy()]) {
-      site.serveSwitch = fault;
-      await site.load();
-      await site.untilClientIsOn();
+    for (const app of [OFF, ON, OFF]) {
+      await site.load(app);
       assert.equal(await site.write(), 'ada');
+      assert.equal((await site.send('get', '/api/user')).url.startsWith('https://bff-'), app.enabled);
     }
-  },
+    assert.deepEqual(await site.everywhere(), ['ada']);
+    assert.deepEqual(await site.cookiesFor('https://blog.example.com'), []);
+  });
 
-  async "a site's index.html in place of the switch means off"(site) {
-    await adopt(site);
-    site.serveSwitch = (response) => response.end('<!doctype html>on');
-    await site.load();
-    await site.assertClientIsOff();
-  },
-
-  async 'an API at another host follows docs/adapt.md'(site) {
-    const api = site.hosts[3];
-    site.deployApp((file) => file.replace("['/',", `['${api}',`).replace('const withClient = {', "$& baseURL: '',")
-      .replace('http = axios.create()', `http = axios.create({ baseURL: '${api}', withCredentials: true })`));
-    site.deployBff({ hasXsrf: false });
-    await site.load();
-    await site.logIn('ada');
-    site.deployCopyingBff({ hasXsrf: false });
-    await site.turn('on');
-    assert.deepEqual(await site.send('post', '/api/user'), { status: 200, data: 'ada', origin: api });
-
-    await adopt(site, { hasXsrf: false });
-    await site.logIn('bob');
-    await site.turn('off');
-    assert.deepEqual(await site.send('post', '/api/user'), { status: 200, data: 'bob', origin: api });
-  },
-};
-
-for (const engine of ['chromium', 'firefox']) {
-  describe(engine, () => {
-    let tab;
-    before(async () => { tab = await launch(engine); });
-    after(() => tab?.close());
-    const siteTest = (title, login, follow) => test(`${engine}, with ${login}: ${title}`, async (t) => follow(await new Site(tab, login).start(t)));
-
-    for (const login of Object.keys(LOGINS))
-      for (const [title, follow] of Object.entries(WITH_EACH_LOGIN)) siteTest(title, login, follow);
-    for (const [title, follow] of Object.entries(WITH_STORE)) siteTest(title, 'a session store', follow);
-
-    siteTest('a cookie that grows too long for two copies keeps its user logged in everywhere', 'a self-contained cookie', async (site) => {
-      await adopt(site);
-      const long = 'x'.repeat(3000);
-      for (const user of [long, 'ada', long]) {
-        await site.logIn(user);
-        assert.deepEqual(await everywhere(site), allAre(user));
-      }
+  siteTest(`${kind}: a logout at a host counts everywhere, and a rollback revives neither of a browser's users`, { login }, async (site) => {
+    await rename(site);
+    await site.load(ON);
+    for (const user of ['ada', 'bob']) {
+      await site.logIn(user);
+      assert.deepEqual([await site.write(), await site.everywhere()], [user, [user]]);
       await site.logOut();
-      assert.deepEqual(await everywhere(site), allAre(401));
-    });
+      assert.deepEqual(await site.everywhere(), [401]);
+    }
+    await site.logIn('bob');
+    await rollBack(site);
+    assert.equal(await site.read(), 401);
+    await site.logIn('bob');
+    assert.equal(await site.write(), 'bob');
+  });
 
-    siteTest('a login ends on time at every host, although its user stays active', 'a self-contained cookie', async (site) => {
-      await adopt(site);
-      site.deployCopyingBff({ cookie: { secure: true, maxAge: 1000 } });
+  siteTest(`${kind}: the control, which leaves the old cookie, gives the second user the first one's account in a rollback`, { login }, async (site) => {
+    await rename(site, replace(RENAMED_COOKIES, "response.clearCookie('connect.sid')", ';'));
+    await site.logIn('bob');
+    await rollBack(site);
+    assert.equal(await site.read(), 'ada');
+  });
+
+  for (const [secret, result] of [['second', 401], ['first', 'ada']]) {
+    siteTest(`${kind}: in a browser that has called only the hosts, a rollback with the ${secret} secret gives ${result}`, { login }, async (site) => {
+      await site.logIn('ada');
+      site.deployBff(RENAMED_COOKIES);
+      await site.load(ON);
       await site.logIn('bob');
-      await eventually(async () => assert.deepEqual(await everywhere(site), allAre(401)));
+      await rollBack(site, { secret });
+      assert.equal(await site.read(), result);
     });
+  }
+}
+
+siteTest('the control: a Domain under the old name prevents a login', STORE, async (site) => {
+  await site.logIn('ada');
+  site.deployBff(replace(RENAMED_COOKIES, "response.clearCookie('connect.sid')", ';').replaceAll('shop.sid', 'connect.sid'));
+  await site.read();
+  await site.logOut();
+  await site.logIn('ada');
+  assert.equal(await site.read(), 401);
+});
+
+siteTest('the control: without the old XSRF cookie, nobody can log in until the app is deployed', STORE, async (site) => {
+  await rename(site, replace(RENAMED_COOKIES, ".cookie('XSRF-TOKEN', token)", ''));
+  assert.equal((await site.send('post', '/api/login/ada')).status, 403);
+});
+
+siteTest('the control: a logout without the Domain leaves the user logged in', LONG, async (site) => {
+  await rename(site, replace(RENAMED_COOKIES, "clearCookie('shop.sid', shared)", "clearCookie('shop.sid')"));
+  await site.load(ON);
+  await site.logIn('ada');
+  await site.logOut();
+  assert.deepEqual(await site.everywhere(), ['ada']);
+});
+
+for (const [names, code, result] of [['other names', RENAMED_COOKIES.replaceAll('shop.sid', 'fresh.sid'), 401], ['the same names', RENAMED_COOKIES, 'ada']]) {
+  siteTest(`after a rollback, a second renaming with ${names} gives the next user ${result}`, STORE, async (site) => {
+    await rename(site);
+    await site.logIn('ada');
+    await rollBack(site);
+    await site.logIn('bob');
+    site.deployBff(code);
+    assert.equal(await site.read(), result);
   });
 }
+
+const withTokens = (code) => code.replaceAll('connect.sid', 'token').replaceAll('shop.sid', 'shop.token');
+const inApp = (site, call) => site.tab.evaluate(`{ ${TOKEN_FUNCTIONS}\n${call} }`);
+
+for (const isWrittenByApp of [false, true]) {
+  siteTest(`a token cookie that the app ${isWrittenByApp ? 'writes and ' : ''}deletes ends its login with each BFF`, { login: tokenLogin({ isWrittenByApp }) }, async (site) => {
+    for (const [code, app, places] of [[OLD_COOKIES, {}, [401]], [RENAMED_COOKIES, {}, []], [RENAMED_COOKIES, ON, []], [OLD_COOKIES, {}, [401]]]) {
+      await site.load(app);
+      site.deployBff(withTokens(code));
+      assert.equal(await site.read(), 401);
+      await site.logIn('ada');
+      if (isWrittenByApp) await inApp(site, "writeToken('ada', 3600)");
+      assert.deepEqual([await site.write(), await site.everywhere()], ['ada', ['ada', ...places]]);
+      await inApp(site, 'deleteToken()');
+      assert.deepEqual(await site.everywhere(), [401]);
+    }
+  });
+}
+
+for (const [mistake, deletion] of [['the new name', 'token='], ['the Domain', 'shop.token=']]) {
+  siteTest(`the control: an app that deletes its token cookie without ${mistake} stays logged in`, { login: tokenLogin({}) }, async (site) => {
+    site.deployBff(withTokens(RENAMED_COOKIES));
+    await site.logIn('ada');
+    await site.tab.evaluate(`document.cookie = '${deletion}; Path=/; Max-Age=0'`);
+    assert.deepEqual(await site.everywhere(), ['ada']);
+  });
+}
+
+async function refresh(site) {
+  await site.profile.clearCookies({ name: /\.sid$/ });
+  await site.send('post', '/api/auth/refresh');
+  return site.read();
+}
+
+for (const [keepsOldCookie, result] of [[false, 401], [true, 'ada']]) {
+  const title = keepsOldCookie ? 'the control: a refresh cookie that no login deletes returns' : 'a refresh cookie with a Path works at the hosts, and does not return';
+  siteTest(`${title} in a rollback`, { login: refreshLogin({ keepsOldCookie }) }, async (site) => {
+    await rename(site);
+    await site.logIn('bob');
+    await site.load(ON);
+    assert.deepEqual([await refresh(site), await site.everywhere()], ['bob', ['bob']]);
+    await site.logOut();
+    assert.equal(await refresh(site), 401);
+    await rollBack(site);
+    assert.equal(await refresh(site), result);
+  });
+}
+
+for (const [title, guard, result] of [
+  ["with csurf's secret from before the renaming, the first write of each page load works", GUARDS.csurf, 'ada'],
+  ["the control: if csurf's secret keeps its name, a write at a host gets 403", GUARDS.csurfWithOldSecret, 403],
+]) {
+  siteTest(title, { ...STORE, guard }, async (site) => {
+    await rename(site);
+    await site.logIn('ada');
+    for (const [app, expected] of [[{}, 'ada'], [OFF, 'ada'], [ON, result]]) {
+      await site.load(app);
+      assert.equal(await site.write(), expected);
+    }
+  });
+}
+
+siteTest('a rolling session lasts while its user is active, and expires in an idle tab that has the client', { login: LOGINS['rolling sessions'] }, async (site) => {
+  const maxAge = 4000;
+  site.deployBff(RENAMED_COOKIES, { cookie: { maxAge } });
+  await site.load(ON);
+  await site.logIn('ada');
+  for (const end = Date.now() + 1.5 * maxAge; Date.now() < end; await sleep(200)) assert.equal(await site.read(), 'ada');
+  const { probes } = site;
+  await sleep(1.5 * maxAge);
+  assert.ok(site.probes > probes, 'the client has sent probes meanwhile');
+  assert.deepEqual(await site.everywhere(), [401]);
+});
+
+const WIDE = replace(RENAMED_COOKIES, "'shop.example.com'", "'example.com'");
+
+/** Ada logs in with a cookie that the blog gets too. */
+async function useWideDomain(site) {
+  site.deployBff(WIDE);
+  await site.load(ON);
+  await site.logIn('ada');
+  assert.deepEqual(await site.cookiesFor('https://blog.example.com'), ['shop.sid', 'shop.xsrf']);
+}
+
+for (const [kind, login] of Object.entries(LOGINS)) {
+  siteTest(`${kind}: a site that narrows its Domain with fresh names logs out once, and hides its login from other subdomains`, { login }, async (site) => {
+    await useWideDomain(site);
+    site.deployBff(renamedAgain({ login: 'shop.sid', xsrf: 'shop.xsrf', domain: 'example.com' }));
+    assert.equal(await site.read(), 401);
+    await site.logIn('bob');
+    assert.equal(await site.write(), 'bob');
+    await site.load({ enabled: true, xsrfCookieName: 'fresh.xsrf' });
+    assert.deepEqual([await site.write(), await site.everywhere()], ['bob', ['bob']]);
+    assert.deepEqual(await site.cookiesFor('https://blog.example.com'), ['shop.xsrf']);
+    assert.ok((await site.cookiesFor(HOSTS[0])).includes('fresh.sid'));
+    await site.logOut();
+    assert.deepEqual(await site.everywhere(), [401]);
+    site.deployBff(WIDE);
+    assert.deepEqual(await site.everywhere(), [401]);
+  });
+}
+
+siteTest('the control: a site that narrows its Domain under the same names cannot log its user out', LONG, async (site) => {
+  await useWideDomain(site);
+  site.deployBff(RENAMED_COOKIES);
+  await site.logOut();
+  assert.deepEqual(await site.everywhere(), ['ada']);
+});
