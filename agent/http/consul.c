@@ -131,8 +131,6 @@ static bool select_pool(const struct glbp_http_request *request, struct glbp_poo
 static bool select_service(const struct glbp_http_request *request, struct query *query,
                            struct glbp_http_response *ret)
 {
-    const char *name = request->path + strlen(query->endpoint->path);
-    query->group = glbp_snapshot_group(request->snapshot, name);
     if (query->group < 0)
         return true;
     ret->pool = request->snapshot->groups[query->group].pool;
@@ -176,7 +174,11 @@ static bool evaluate(const struct glbp_http_request *request, struct query *quer
             "glbpd does not implement this Consul endpoint; see docs/modes/tools.md");
         return false;
     }
-    if (!read_parameters(request, query, ret))
+    if (query->endpoint->scope == SCOPE_SERVICE)
+        query->group =
+            glbp_snapshot_group(request->snapshot, request->path + strlen(query->endpoint->path));
+    if (!read_parameters(request, query, ret) ||
+        !glbp_lookup_query_agrees(request, query->group, ret))
         return false;
     if (query->endpoint->scope == SCOPE_SERVICE)
         return select_service(request, query, ret);

@@ -6,12 +6,31 @@
 static const char no_group[] =
     "no such group: run glbpctl status --brief on the agent's host to list them";
 
+/* The parameter selects nothing. Otherwise, a proxy that forwards only one group's path would
+ * publish all groups. */
+bool glbp_lookup_query_agrees(const struct glbp_http_request *request, int index,
+                              struct glbp_http_response *ret)
+{
+    const struct glbp_http_field *field = NULL;
+    while ((field = glbp_request_find(&request->parameters, "group", field)) != NULL) {
+        if (field->value == NULL || field->value[0] == '\0')
+            continue;
+        if (index < 0 || glbp_snapshot_group(request->snapshot, field->value) != index) {
+            glbp_response_error(ret, HTTP_STATUS_BAD_REQUEST,
+                                "group: this parameter cannot select a group; remove it, and name "
+                                "the group in the path, as in /pool/GROUP");
+            return false;
+        }
+    }
+    return true;
+}
+
 int glbp_lookup_group(const struct glbp_http_request *request, const char *name,
                       struct glbp_http_response *ret)
 {
     int index = name[0] != '\0' ? glbp_snapshot_group(request->snapshot, name) : 0;
     if (index >= 0 && (size_t)index < request->snapshot->groups_n)
-        return index;
+        return glbp_lookup_query_agrees(request, index, ret) ? index : -1;
     glbp_response_error(ret, HTTP_STATUS_NOT_FOUND, no_group);
     return -1;
 }
