@@ -7,6 +7,7 @@
 #define GLBP_HTTP_TLS_H
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "agent/config/certificate.h"
 
@@ -17,9 +18,11 @@ struct glbp_http_tls {
     struct glbp_certificate *certificate; /* a reference */
     SSL_CTX *context;
     uint64_t expires_ms;
+    atomic_uint_fast64_t *refused;
 };
 
-void glbp_tls_init(struct glbp_http_tls *tls);
+/* `refused` counts the ClientHellos that are too large, and must outlive all connections. */
+void glbp_tls_init(struct glbp_http_tls *tls, atomic_uint_fast64_t *refused);
 void glbp_tls_fini(struct glbp_http_tls *tls);
 
 /* The server side of a new connection on `fd`. NULL: out of memory. Any thread. */

@@ -26,6 +26,8 @@ const struct glbp_http_counter_names glbp_http_counter_names[GLBP_HTTP_COUNTERS]
                                  "Requests rejected by http.limits.polls or http.limits.streams."},
     [GLBP_HTTP_REFUSED_REQUEST] = {"refused_request", "glbp_http_refused_request_total", "",
                                    "counter", "Requests rejected as malformed or too large."},
+    [GLBP_HTTP_REFUSED_HELLO] = {"refused_hello", "glbp_http_refused_hello_total", "", "counter",
+                                 "TLS handshakes rejected because the ClientHello is too large."},
     [GLBP_HTTP_EXPIRED] = {"expired", "glbp_http_expired_total", "", "counter",
                            "HTTP connections closed by a timeout or by eviction."},
     [GLBP_HTTP_EVICTED] = {"evicted", "glbp_http_evicted_total", "", "counter",

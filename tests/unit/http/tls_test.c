@@ -220,7 +220,8 @@ START_TEST(ticket_key_is_replaced_periodically)
     struct glbp_certificate *certificate = read_files("issue a; " USE_A);
     struct glbp_http_tls server;
     unsigned char keys[3][80];
-    glbp_tls_init(&server);
+    atomic_uint_fast64_t refused = 0;
+    glbp_tls_init(&server, &refused);
     for (size_t i = 0; i < 3; i++) {
         SSL *tls = glbp_tls_accept(&server, certificate, -1, times_ms[i]);
         ck_assert(SSL_CTX_get_tlsext_ticket_keys(SSL_get_SSL_CTX(tls), keys[i], sizeof(keys[i])));
