@@ -45,3 +45,10 @@ int glbp_url_split(const char *text, struct glbp_url *ret)
     *ret = url;
     return 0;
 }
+
+bool glbp_url_is_subdomain(const char *host, const char *domain, size_t len)
+{
+    size_t host_len = strlen(host);
+    return host_len > len && host[host_len - len - 1] == '.' &&
+           strncasecmp(host + host_len - len, domain, len) == 0;
+}

@@ -17,6 +17,9 @@ struct glbp_url {
  * thread. Returns 0, GLBP_E_ARG, or GLBP_E_FULL when out of memory. */
 int glbp_url_split(const char *text, struct glbp_url *ret);
 
+/* Whether `host` is below the domain in the first `len` bytes of `domain`. Ignores case. */
+bool glbp_url_is_subdomain(const char *host, const char *domain, size_t len);
+
 /* Whether the port is the scheme's default, which a URL may omit. */
 static inline bool glbp_url_has_default_port(const struct glbp_url *url)
 {

@@ -101,13 +101,6 @@ static bool port_allows(unsigned port, const struct glbp_url *target)
     return port == target->port || (port == HTTP_PORT && target->port == HTTPS_PORT);
 }
 
-static bool is_subdomain(const char *host, struct span domain)
-{
-    size_t len = strlen(host);
-    return len > domain.len && host[len - domain.len - 1] == '.' &&
-           equals(domain, host + len - domain.len);
-}
-
 static bool self_allows(const struct glbp_url *page, const struct glbp_url *target)
 {
     return strcasecmp(page->host, target->host) == 0 && (target->https || !page->https) &&
@@ -125,7 +118,8 @@ static bool host_may_allow(struct span scheme, struct span source, const struct 
     if ((!any_host && !is_name(host)) || (has_port && !any_port && port_of(port) == 0))
         return true; /* malformed */
 
-    bool host_matches = subdomains ? is_subdomain(target->host, host) : equals(host, target->host);
+    bool host_matches = subdomains ? glbp_url_is_subdomain(target->host, host.at, host.len)
+                                   : equals(host, target->host);
     bool port_matches =
         has_port ? port_allows(port_of(port), target) : glbp_url_has_default_port(target);
     return scheme_allows(scheme, target) && (any_host || host_matches) &&

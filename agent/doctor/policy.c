@@ -106,8 +106,25 @@ static json_t *blocked_origins(const char *policies, const struct glbp_url *page
     return origins;
 }
 
+/* Whether all origins are below the page's name, with its scheme and port. A wildcard then admits
+ * later hosts too, and no other site. */
+static bool are_below(json_t *origins, const struct glbp_url *page)
+{
+    const char *origin;
+    const json_t *unused;
+    json_object_foreach(origins, origin, unused)
+    {
+        struct glbp_url url;
+        if (glbp_url_split(origin, &url) != 0 || url.https != page->https ||
+            url.port != page->port ||
+            !glbp_url_is_subdomain(url.host, page->host, strlen(page->host)))
+            return false;
+    }
+    return true;
+}
+
 /* Only a note, because the page at / may not be the app. */
-static void add_note(json_t *notes, const char *where, json_t *origins)
+static void add_note(json_t *notes, const char *where, json_t *origins, const char *sources)
 {
     char list[LIST_MAX] = "", more[48] = "";
     size_t len = 0, omitted = 0;
@@ -124,9 +141,9 @@ static void add_note(json_t *notes, const char *where, json_t *origins)
         snprintf(more, sizeof(more), " and %zu more", omitted);
     glbp_doctor_add_finding(notes, where,
                             "its Content-Security-Policy blocks requests to%s%s. If this page uses "
-                            "the client, add those origins to connect-src. A new connect-src also "
+                            "the client, add %s to connect-src. A new connect-src also "
                             "needs the sources of default-src, such as 'self'",
-                            list, more);
+                            list, more, sources);
 }
 
 void glbp_doctor_policy(json_t *notes, const json_t *urls, const char *origin,
@@ -142,8 +159,12 @@ void glbp_doctor_policy(json_t *notes, const json_t *urls, const char *origin,
     if (is_page(&request)) {
         char *policies = policies_of(&request);
         json_t *origins = blocked_origins(policies, &page, urls);
+        char wildcard[GLBP_DOCTOR_URL_SIZE];
+        snprintf(wildcard, sizeof(wildcard), "%s://*.%s", page.https ? "https" : "http",
+                 strstr(origin, "://") + strlen("://"));
         if (json_object_size(origins) > 0)
-            add_note(notes, request.url, origins);
+            add_note(notes, request.url, origins,
+                     are_below(origins, &page) ? wildcard : "those origins");
         json_decref(origins);
         free(policies);
     }
