@@ -296,11 +296,23 @@ static void read_table(const struct glbp_group_facts *group, uint64_t now_ms,
         struct glbp_node_history *entry = find_or_add(group->history, gateway->node);
         entry->addr = gateway->addr;
         entry->listed_ms = now_ms;
+        if (glbp_pool_weight(group->table, gateway) > 0)
+            entry->idle_since_ms = 0;
+        else if (entry->idle_since_ms == 0)
+            entry->idle_since_ms = now_ms;
         if (glbp_pool_alive(gateway) && !glbp_pool_is_reserve(gateway))
             entry->in_outage = false;
         if (strcmp(gateway->node, group->status.node) != 0)
             report_weight(entry, gateway, sink);
     }
+}
+
+uint64_t glbp_history_idle_ms(const struct glbp_history *history, const char *node, uint64_t now_ms)
+{
+    const struct glbp_node_history *entry =
+        history != NULL ? glbp_history_find(history, node) : NULL;
+    bool is_idle = entry != NULL && entry->idle_since_ms != 0 && entry->idle_since_ms < now_ms;
+    return is_idle ? now_ms - entry->idle_since_ms : 0;
 }
 
 static void track_absence(struct glbp_node_history *entry, const struct glbp_event *event)

@@ -34,8 +34,9 @@ struct glbp_node_history {
     uint64_t listed_ms;    /* when a new table last listed it */
     uint64_t gone_wall_ms; /* when its agent was last heard, if lost or shut down; else 0 */
     struct glbp_outages outages;
-    bool in_outage;  /* not in rotation as a healthy gateway since it last went down */
-    uint32_t weight; /* as last reported; 0: not known yet */
+    bool in_outage;         /* not in rotation as a healthy gateway since it last went down */
+    uint32_t weight;        /* as last reported; 0: not known yet */
+    uint64_t idle_since_ms; /* since when the pool gives its gateway no weight; 0: it has weight */
     struct {
         char text[GLBP_PROBE_RESULT_SIZE]; /* the last result */
         bool failed;                       /* without a response, or with a server error */
@@ -92,6 +93,11 @@ struct glbp_node_history *glbp_history_find(const struct glbp_history *history, 
 
 /* All zero for an unknown node, or if `history` is NULL. */
 struct glbp_outages glbp_history_outages(const struct glbp_history *history, const char *node);
+
+/* For how long the pool has given the node's gateway no weight. 0 if it has weight, for an unknown
+ * node, or if `history` is NULL. */
+uint64_t glbp_history_idle_ms(const struct glbp_history *history, const char *node,
+                              uint64_t now_ms);
 
 /* Takes the output of a step, and passes its events on with the details that only the agent knows.
  * group: the facts after the step. */

@@ -61,9 +61,11 @@ clusterTest('--wait ends with done unless nothing changed', { n: 2, patch({ grou
   await until('the check to fail', () => /is down/.test(host.ctl('doctor').stdout));
   const undrain = new Process(host.argv([GLBPCTL, '-s', host.config.control, 'undrain', 'web', '--wait']), { log: host.log('undrain') });
   await untilPrinted(undrain, 'the drain is cleared');
+  await untilPrinted(undrain, 'waiting for the gateway to pass its checks');
   await host.fault({ status: 0 });
   assert.equal((await undrain.exited).code, 0, undrain.text());
   assert.match(undrain.text(), DONE, 'a remark does not replace done');
+  assert.doesNotMatch(undrain.text(), /down|warning/, 'a gateway that is starting is no cause for alarm');
 });
 
 clusterTest('drain --wait starts over after an interruption', OPTIONS, async ({ hosts: [host, other] }) => {
