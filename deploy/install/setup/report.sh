@@ -1,4 +1,4 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2154  # the other parts set the variables
 # Part of glbpd-setup: reports errors, problems and notes.
 
 problems=0
@@ -14,13 +14,17 @@ problem() {
     problems=$((problems + 1))
 }
 
+by_hand() {
+    if $client; then echo 'follow "The files by hand" in variants.md'; else echo 'follow "By hand" in modes/setup.md'; fi
+}
+
 # problem_or_by_hand TEXT…: for a layout that the operator can change, or else set up without this command.
 problem_or_by_hand() {
-    problem "$*. To keep that layout, follow \"By hand\" in modes/setup.md"
+    problem "$*. To keep that layout, $(by_hand)"
 }
 
 unsupported_layout() {
-    problem "$*. This command does not serve that layout: follow \"By hand\" in modes/setup.md"
+    problem "$*. This command does not serve that layout: $(by_hand)"
 }
 
 stop_at_problems() {

@@ -110,7 +110,7 @@ describe('glbpd-setup --client', SIDE_BY_SIDE, () => {
   clientTrial('refuses a closed port, a foreign gateway.json, and an edit in another file of nginx', {}, async ([host, other]) => {
     await other.root.run(firewall('tcp dport 443'));
     await host.root.run(`echo '${OTHER_SITE} }' >/etc/nginx/conf.d/blog.conf; echo '{ "cluster": "old" }' >/etc/glbpd/gateway.json`);
-    await refuses(host, { key: null }, /bff-2\.shop\.example\.com does not serve .* port 443 in its firewall/,
+    await refuses(host, { key: null, check: true }, /bff-2\.shop\.example\.com does not serve .* port 443 in its firewall/,
       /nginx has not loaded your changes to \/etc\/nginx\/conf\.d\/blog\.conf, and/, /gateway\.json is kept, but has no group "web"/);
   });
 

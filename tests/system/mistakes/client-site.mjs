@@ -80,8 +80,7 @@ export function clientTrial(name, { hosts = 2, layout, before, options }, story)
       worker_rlimit_nofile 16384; events { worker_connections 8192; }
       http { access_log off; ${nginxTempPaths('/run/nginx')} include conf.d/*.conf; }`);
     await host.root.save(siteFile(layout));
-    await host.root.run(`${issueFor('shop.example.com', '*.shop.example.com')}
-      for n in 1 2 3 4; do echo "10.0.0.$n bff-$n.shop.example.com"; done >>/etc/hosts`);
+    await host.root.run(issueFor('shop.example.com', '*.shop.example.com'));
     await before?.(host);
   };
   const list = Array.from({ length: hosts }, (_, index) => `bff-${index + 1}`).join();

@@ -88,6 +88,9 @@ describe('glbpd-setup --client', SIDE_BY_SIDE, () => {
       location = /pool/web { proxy_pass http://127.0.0.1:8080/pool/web; } location = /health { proxy_pass http://127.0.0.1:3000/health; }` }));
     await refuses(host, {}, /"set \$glbpd_page .*glbpd-errors\.conf.*"location = \/pool\/web".*: glbpd's includes replace these lines/,
       /remove bff-1\.shop\.example\.com from this line/);
+    await host.root.save(siteFile({ api: 'if ($host != shop.example.com) { return 403; }' }));
+    assert.doesNotMatch(await fails(host, {}, /returns 403/), UNDONE);
+    await listsGateways(host, `${OWN}/pool/web`, urlsOf(2));
     await host.root.save(siteFile());
     await restores(host, () => succeeds(host, { key: null }, /^started glbpd-drain@bff$/m, READY), 'cat /etc/glbpd/* /run/glbpd.pid');
   });
