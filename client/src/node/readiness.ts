@@ -4,13 +4,14 @@
 const SHARED_MS = 200
 /** Just below the check's timeout of 2 s, so that a slow database passes for as long as possible. */
 const SILENCE_MS = 1900
+const PASSES = 'glbpGateway: ready() passes again'
 
 /** Returns a function that tells whether the BFF is ready. It never rejects. */
 export function shareReadiness(ready: () => unknown): () => Promise<boolean> {
   let shared = { startedAt: -Infinity, result: Promise.resolve(false) }
   /** The latest start and the latest end of the runs that passed. A run that the driver gave up says nothing for the database. */
   const passed = { startedAt: -Infinity, endedAt: -Infinity }
-  let wasReady = true
+  let lastOutcome: unknown = PASSES
 
   /** Rejects if the run fails, or if no run passes for SILENCE_MS. A slow database thus gives late passes, which show an overload. */
   function run(startedAt: number): Promise<void> {
@@ -35,18 +36,18 @@ export function shareReadiness(ready: () => unknown): () => Promise<boolean> {
   }
 
   /** Logs only a change, because there are up to five runs a second. */
-  function conclude(isReady: boolean, ...message: unknown[]): boolean {
-    if (isReady !== wasReady) console.error(...message)
-    wasReady = isReady
-    return isReady
+  function conclude(outcome: unknown, ...message: unknown[]): boolean {
+    if (outcome !== lastOutcome) console.error(...message)
+    lastOutcome = outcome
+    return outcome === PASSES
   }
 
   return () => {
     const startedAt = performance.now()
     if (startedAt - shared.startedAt >= SHARED_MS) {
       const result = run(startedAt).then(
-        () => conclude(true, 'glbpGateway: ready() passes again'),
-        (reason) => conclude(false, 'glbpGateway: ready() fails:', reason),
+        () => conclude(PASSES, PASSES),
+        (reason) => conclude(reason?.message ?? reason, 'glbpGateway: ready() fails:', reason),
       )
       shared = { startedAt, result }
     }
