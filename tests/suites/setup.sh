@@ -1,4 +1,4 @@
-# The nginx files of the setup in many existing sites, with Chromium, and the routes of docs/health.md in their frameworks.
+# The nginx files of the setup in many existing sites, with Chromium, and glbp-client/node in its frameworks.
 root=yes
 jobs=(tests/system/setup/*.test.mjs)
 builds=(release)
@@ -9,7 +9,7 @@ php=8.4
 servers=(nginx)
 ! wants fastcgi || servers+=("php$php-fpm")
 node_modules=(tests client client/example tests/system/setup)
-if wants health-crowd; then
+if wants health-crowd health-database; then
     postgresql=17
     ! grep -q '^12' /etc/debian_version || postgresql=15
     servers+=("postgresql-$postgresql")

@@ -15,7 +15,7 @@ import { until } from './wait.mjs';
 const { GLBPD, SITE_DIR } = process.env;
 /** Three times the 6 s after which Node closes an idle connection. */
 const EXIT_MS = 18_000;
-const ADDRESSES = ['127.0.250.1', '127.0.250.2'];
+let pairs = 0;
 
 /** The source of a function for the BFF's route POST /order. It ends when the test lets it. */
 export const TAKE_ORDER = `
@@ -27,7 +27,7 @@ async function takeOrder() {
 `;
 
 /** Serves the page, and is the site's other gateway. Resolves with its port. */
-async function startPageServer(t) {
+export async function startPageServer(t) {
   const server = createServer(({ url }, response) => {
     const isClient = url === '/client.js';
     response.writeHead(200, { 'Content-Type': isClient ? 'text/javascript' : 'text/html', 'Access-Control-Allow-Origin': '*' });
@@ -39,14 +39,14 @@ async function startPageServer(t) {
 }
 
 /** Starts an agent of the pair. Returns a function that runs a command of glbpctl there, such as drain. */
-function startAgent(t, url, index) {
+function startAgent(t, url, addresses, index) {
   const dir = mkdtempSync(join(SITE_DIR, 'agent-'));
-  const [address, control] = [ADDRESSES[index], join(dir, 'control.sock')];
+  const [address, control] = [addresses[index], join(dir, 'control.sock')];
   writeFileSync(join(dir, 'gateway.json'), JSON.stringify({
     node: `bff-${index + 1}`,
     state_dir: dir,
     control,
-    transport: { listen: `${address}:3222`, peers: ADDRESSES.map((peer) => `${peer}:3222`) },
+    transport: { listen: `${address}:3222`, peers: addresses.map((peer) => `${peer}:3222`) },
     http: { listen: `${address}:8080`, admin_listen: `${address}:8081` },
     groups: [{ name: 'web', url }],
   }));
@@ -55,7 +55,7 @@ function startAgent(t, url, index) {
   return (command) => promisify(execFile)(join(GLBPD, '../glbpctl'), ['--socket', control, command, 'web']);
 }
 
-const refusesConnections = (url) => new Promise((resolve) => {
+export const refusesConnections = (url) => new Promise((resolve) => {
   const { hostname, port } = new URL(url);
   const socket = connect(port, hostname).on('error', () => resolve(true)).on('connect', () => resolve(!socket.destroy()));
 });
@@ -66,10 +66,12 @@ const refusesConnections = (url) => new Promise((resolve) => {
  */
 export async function assertExitsAfterDrain(t, start) {
   const orderFile = join(mkdtempSync(join(SITE_DIR, 'order-')), 'may-end');
-  const gateway = await start({ ORDER_FILE: orderFile });
   const port = await startPageServer(t);
+  const gateway = await start({ ORDER_FILE: orderFile, SITE: `http://localhost:${port}` });
   const urls = [gateway.url, `http://127.0.0.1:${port}`];
-  const [own, other] = urls.map((url, index) => startAgent(t, url, index));
+  const addresses = [1, 2].map((host) => `127.1.${pairs}.${host}`);
+  pairs++;
+  const [own, other] = urls.map((url, index) => startAgent(t, url, addresses, index));
   const tab = await launch('chromium');
   t.after(tab.close);
   await tab.goto(`http://localhost:${port}`);
@@ -78,7 +80,7 @@ export async function assertExitsAfterDrain(t, start) {
     window.glbp.start();
     // This keeps the page active. An idle one probes rarely anyway.
     setInterval(() => window.glbp.gateways.length && window.glbp.pick(), 1000);
-  }, ADDRESSES.map((address) => `http://${address}:8080/pool/web`));
+  }, addresses.map((address) => `http://${address}:8080/pool/web`));
   const untilOnly = (...wanted) => until(`the page has ${wanted.join(' and ')} in rotation`, async () => {
     const inRotation = await tab.evaluate(() => window.glbp.gateways.filter(({ weight }) => weight > 0).map(({ url }) => url));
     return inRotation.sort().join() === wanted.sort().join();

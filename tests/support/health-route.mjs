@@ -1,4 +1,4 @@
-// Runs a route of docs/health.md as a gateway, with an agent and the client. To be run under browser/isolate.
+// Runs the code of docs/health.md as a gateway, with an agent and the client. To be run under browser/isolate.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -25,19 +25,20 @@ export const CLIENT_FILE = join(SITE_DIR, 'client.mjs');
 buildSync({ entryPoints: [path('../../client/src/index.ts')], outfile: CLIENT_FILE, bundle: true, format: 'esm' });
 export const { createGlbp } = await import(CLIENT_FILE);
 
-/** A framework's section: its route below the code that all routes need, the file that the route's first line names, and a lookup of the code in its prose. */
-export function section(framework) {
-  const part = page.section(framework);
-  const [route] = part.codes();
+/** A section of the page: its code, the file that the code's first line names, and a lookup of the code in its prose. */
+export function section(heading) {
+  const part = page.section(heading);
+  const [code] = part.codes();
   const advice = (text) => part.spans.find((span) => span.includes(text)) ?? assert.fail(`${part.name} has no code with "${text}"`);
-  return { route: page.intro.code({ language: 'js' }) + route, file: /^\/\/ (\S+)/.exec(route)?.[1], advice };
+  return { code, file: /^\/\/ (\S+)/.exec(code)?.[1], advice };
 }
 
-/** The source of the function that the page leaves to its reader. It returns both plain values and promises, since a route must take either. */
-export const IS_READY = `
+/** The source of what the page leaves to its reader. `ready` returns both plain values and promises, since the entry must take either. */
+export const SITE_AND_READY = `
 import { existsSync, readFileSync as readFlag, rmSync } from 'node:fs'
-function isReady() {
-  console.log('isReady runs')
+const site = process.env.SITE ?? 'https://shop.example.com'
+function ready() {
+  console.log('ready runs')
   const next = process.env.UNREADY_FILE + '.next'
   if (existsSync(next)) {
     const fault = readFlag(next, 'utf8')
@@ -73,8 +74,8 @@ export async function startGateway(t, script, { origin = 'http://127.0.0.1', env
     log: () => server.text(),
     setReady: (ready) => setFlag(unready, !ready),
     setThrowing: (throws) => setFlag(`${unready}.throws`, throws),
-    runs: () => server.text().match(/^isReady runs$/gm)?.length ?? 0,
-    /** Resolves once a single run of isReady() has met the fault, which is "fails" or "never ends". */
+    runs: () => server.text().match(/^ready runs$/gm)?.length ?? 0,
+    /** Resolves once a single run of ready() has met the fault, which is "fails" or "never ends". */
     spoilNextRun(fault) {
       writeFileSync(`${unready}.new`, fault);
       renameSync(`${unready}.new`, `${unready}.next`);
@@ -129,7 +130,7 @@ export async function clientFinds(url, expected, probe = {}) {
   }
 }
 
-/** Sends many probes, and compares the runs of isReady() with the time that they took. */
+/** Sends many probes, and compares the runs of ready() with the time that they took. */
 async function assertSharesRuns(gateway, url) {
   const [startedAt, runsBefore] = [performance.now(), gateway.runs()];
   for (let burst = 0; burst < 10; burst++) {
@@ -155,7 +156,7 @@ async function assertForgetsBadRun(gateway, url, fault) {
 }
 
 /**
- * Healthy is in, 503 is out, healthy is in again, and killed is out. An error of isReady() gives 503 too, and is logged.
+ * Healthy is in, 503 is out, healthy is in again, and killed is out. An error of ready() gives 503 too, and is logged.
  * Requests share its runs, but only briefly.
  */
 export async function assertFollowsHealth(t, gateway, { checks, probe } = {}) {

@@ -11,6 +11,8 @@ import { workMsAt } from './traffic.mjs';
 /** systemd waits this long for a service to exit. */
 const STOP_MS = 90_000;
 const DEPLOYED = 'the deploy succeeded';
+/** A route of the app, so that checks and probes wait for a worker as the requests do. */
+const HEALTH_ROUTE = "app.get('/health', (request, response) => response.sendStatus(200))";
 
 function withWork(source, { name, weight, site }, workers) {
   const options = { host: name, journalFile: site.journalFile, workers, workMs: workMsAt(weight) };
@@ -21,7 +23,7 @@ function withWork(source, { name, weight, site }, workers) {
 
 function queueingHost({ weights, workers, steps }, withGlbpd) {
   const limits = { ...NGINX_LIMITS, ...'limit' in steps && { workers: 2 } };
-  return class extends hostClass({ withGlbpd, limits, route: '$&', editBff: (source, host) => withWork(source, host, workers) }) {
+  return class extends hostClass({ withGlbpd, limits, route: HEALTH_ROUTE, editBff: (source, host) => withWork(source, host, workers) }) {
     get weight() {
       return weights[this.site.hosts.indexOf(this)];
     }

@@ -26,7 +26,7 @@ const tool = (name) => join(PROJECT, 'node_modules/.bin', name);
 const installed = (project, path) => join(project, 'node_modules/glbp-client', path);
 
 test('the git URL and the tarball give the same package', async () => {
-  for (const path of ['dist', 'axios', 'vite', 'vue', 'virtual.d.ts'])
+  for (const path of ['dist', 'axios', 'node', 'vite', 'vue', 'virtual.d.ts'])
     assert.equal(await run(ROOT, 'diff', '-r', installed(PROJECT, path), installed(FROM_GIT, path)), '');
   const [tarball, git] = [PROJECT, FROM_GIT].map((project) => library(installed(project, 'package.json')));
   for (const field of ['name', 'version', 'engines', 'main', 'types', 'exports', 'dependencies', 'peerDependencies', 'peerDependenciesMeta'])
@@ -38,6 +38,17 @@ for (const [source, project] of Object.entries({ tarball: PROJECT, 'git URL': FR
     test(`installed from the ${source}, a ${type} script fails over and exits`, async () => {
       const script = `${header} ${GET}.then(({ data }) => console.log(data.url))`;
       assert.equal(await run(project, 'node', '--no-experimental-require-module', `--input-type=${type}`, '-e', script), '/echo');
+    });
+
+    test(`installed from the ${source}, glbp-client/node serves /health in a ${type} script`, async () => {
+      const load = type === 'module' ? 'await import' : 'require';
+      const script = `const { glbpGateway } = ${load}('glbp-client/node'), { createServer } = ${load}('node:http');
+        const server = createServer().listen(0, '127.0.0.1', async () => {
+          console.log((await fetch('http://127.0.0.1:' + server.address().port + '/health')).status);
+          server.close();
+        });
+        glbpGateway(server, { site: 'https://shop.example.com' });`;
+      assert.equal(await run(project, 'node', '--no-experimental-require-module', `--input-type=${type}`, '-e', script), '200');
     });
   }
 }
