@@ -70,8 +70,9 @@ describe('behind a service worker', () => {
   const options: GlbpOptions = { gateways: ['/'], agents: ['/pool/web', AGENTS[1]!] }
   const controlled = { serviceWorker: { controller: {} } }
 
-  it.each([2, 400])("a pool that it has cached hides no drain, if the other agent responds in %i ms", async (ms) => {
-    const { world, glbp } = setUp(SITE, options, [], controlled)
+  it.each([2, 400])('a pool that it has cached hides no drain, if the other agent responds in %i ms', async (ms) => {
+    // The client prefers the agent that has responded last, so let that be the origin's.
+    const { world, glbp } = setUp(SITE, options, [HOSTS[1]!], controlled)
     await world.browse(glbp, 10_000)
     world.hosts.set(HOSTS[1]!, { body: pool({ urls: HOSTS, version: 2, weights: [0, 0, 100] }), ms })
     await world.browse(glbp, 10_000)
