@@ -86,7 +86,7 @@ test.each([
   ['accept, origin', 'accept, origin'],
   ['*', '*'],
 ])('Vary: %s becomes %s', async (vary, expected) => {
-  expect((await send(await start((_request, response) => response.writeHead(200, { vary }).end()), '/')).headers.vary).toBe(expected)
+  expect((await send(await start((_request, response) => response.writeHead(200, { Vary: vary }).end()), '/')).headers.vary).toBe(expected)
 })
 
 test("the page may read the app's headers and those that it exposes, but not a GLBP-Unsent that it passes on", async () => {
