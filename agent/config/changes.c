@@ -87,12 +87,7 @@ int glbp_config_changes(const struct glbp_config *before, const struct glbp_conf
                         FILE *out)
 {
     struct changes changes = {.out = out};
-    json_t *none = json_object(); /* the built-in defaults */
-    if (none == NULL)
-        return GLBP_E_FULL;
-    compare(&changes, "", before->source != NULL ? before->source : none,
-            after->source != NULL ? after->source : none);
-    json_decref(none);
+    compare(&changes, "", before->source, after->source);
     if (changes.n == 0 && !same_keys(before, after))
         add_change(&changes, "the content of a key file");
     if (changes.n == 0 && !glbp_certificate_same(before->http.certificate, after->http.certificate))

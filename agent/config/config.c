@@ -19,27 +19,26 @@
 
 #define FILE_MAX (4U << 20)
 
-/* Fills a new draft from the parsed file; json NULL: the defaults. */
+/* Fills a new draft from the parsed file. */
 static void make_draft(json_t *json, struct glbp_errors *collected, struct glbp_draft *ret)
 {
     struct glbp_normalizer normalizer = {.errors = collected};
     *ret = (struct glbp_draft){.config = glbp_config_new()};
     collected->no_memory |= ret->config == NULL;
-    if (ret->config != NULL && json != NULL) {
+    if (ret->config != NULL) {
         ret->config->path = glbp_errors_copy(collected, collected->name);
         ret->config->source = glbp_normalize(&normalizer, json);
         ret->json = ret->config->source;
-    }
-    if (ret->config != NULL)
         ret->config->uses_host_name =
             normalizer.has_host_name || json_object_get(ret->json, "node") == NULL;
+    }
     if (!collected->no_memory)
         glbp_read(ret, collected);
     if (!collected->no_memory)
         glbp_rules(ret, collected);
 }
 
-/* Builds a config from `json` (NULL: the defaults). Prints the errors and returns their number. */
+/* Builds a config from `json`. Prints the errors and returns their number. */
 static int build(json_t *json, struct glbp_errors *collected, FILE *errors,
                  struct glbp_config **ret)
 {
@@ -102,11 +101,9 @@ fail:
 
 int glbp_config_load(const char *path, FILE *errors, struct glbp_config **ret)
 {
-    struct glbp_errors collected = {.name = path == NULL ? "built-in defaults" : path};
+    struct glbp_errors collected = {.name = path};
     char *text = NULL;
     size_t len = 0;
-    if (path == NULL)
-        return build(NULL, &collected, errors, ret);
     int result = read_file(path, &text, &len);
     if (result != 0 || text == NULL) {
         glbp_errors_add(&collected, NULL, "cannot be read: %s",

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agent/base/json.h"
+#include "agent/config/keyfile.h"
 #include "agent/config/syntax.h"
 
 #define UTF8_BOM "\xef\xbb\xbf"
@@ -117,7 +118,9 @@ json_t *glbp_jsonc_parse(const char *text, size_t len, struct glbp_errors *error
     else if (scanner.at < scanner.end)
         glbp_errors_add_at(errors, stop, "unterminated comment: close it with */");
     else if (plain[strspn(plain, SPACE)] == '\0')
-        glbp_errors_add(errors, NULL, "the file is empty: write {} to use the defaults");
+        glbp_errors_add(errors, NULL,
+                        "the file is empty: write at least { \"auth\": { " GLBP_KEYS_EXAMPLE
+                        " } }");
     else
         return parse_plain(errors);
     return NULL;

@@ -12,9 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FORM                                                                                       \
-    "does not contain a key of 64 hex digits: copy it from another host, or for a new cluster "    \
-    "generate one with glbpctl genkey"
+#define GET_KEY "copy it from another host, or for a new cluster generate one with glbpctl genkey"
+#define FORM    "does not contain a key of 64 hex digits: " GET_KEY
 
 /* Accepts 64 hex digits. Skips all that is not visible ASCII, such as white space and a byte order
  * mark. */
@@ -67,13 +66,20 @@ static const char *read_fd(int fd, uint8_t ret[GLBP_KEY_LEN], char *buf)
     return why;
 }
 
+static const char *advice_for(int error)
+{
+    if (error == EACCES)
+        return ": make it readable by the agent's user or group";
+    return error == ENOENT ? ": " GET_KEY : "";
+}
+
 const char *glbp_keyfile_read(const char *path, uint8_t ret[GLBP_KEY_LEN], char *buf)
 {
     /* O_NONBLOCK: a FIFO must be rejected without blocking. */
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0) {
         snprintf(buf, GLBP_KEYFILE_WHY_SIZE, "cannot be opened: %s%s", strerror(errno),
-                 errno == EACCES ? ": make it readable by the agent's user or group" : "");
+                 advice_for(errno));
         return buf;
     }
     const char *why = read_fd(fd, ret, buf);

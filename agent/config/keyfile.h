@@ -9,6 +9,9 @@
  * continues the file's path: "cannot be opened: ...". The message may be stored in `buf`, which has
  * GLBP_KEYFILE_WHY_SIZE bytes.
  */
+/* For messages that show how to name a key. */
+#define GLBP_KEYS_EXAMPLE "\"keys\": [ { \"id\": 1, \"file\": \"/etc/glbpd/key\" } ]"
+
 #define GLBP_KEYFILE_WHY_SIZE 160
 const char *glbp_keyfile_read(const char *path, uint8_t ret[GLBP_KEY_LEN], char *buf);
 

@@ -14,7 +14,7 @@ void glbp_rules(struct glbp_draft *draft, struct glbp_errors *errors);
 /* Addresses and peers. Must precede the groups, whose defaults depend on the node's address. */
 void glbp_rules_transport(struct glbp_draft *draft, struct glbp_errors *errors);
 
-/* Signing keys: their files and validity periods. */
+/* Signing keys: their files and validity periods; after transport. */
 void glbp_rules_auth(struct glbp_draft *draft, struct glbp_errors *errors);
 
 /* Listen addresses, origins, hosts. */

@@ -182,6 +182,15 @@ static void finalize_peers(struct glbp_draft *draft, struct glbp_errors *errors,
             finalize_peer(draft, errors, GLBP_AT_INDEX(path, i), draft->peers.items[i]);
 }
 
+/* Multicast has its own socket, on the named interface or on that of the node's address. */
+bool glbp_config_is_host_only(const struct glbp_config *config)
+{
+    const struct glbp_transport_config *transport = &config->transport;
+    bool may_leave_loopback = transport->multicast_interface != NULL || transport->advertise_set;
+    return glbp_addr_is_loopback(&transport->listen) &&
+           !(transport->multicast && may_leave_loopback);
+}
+
 void glbp_rules_transport(struct glbp_draft *draft, struct glbp_errors *errors)
 {
     const struct glbp_path *transport = GLBP_AT(NULL, "transport");

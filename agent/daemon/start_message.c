@@ -25,7 +25,7 @@ void glbp_agent_log_startup(const struct glbp_agent *agent)
     char where[GLBP_NET_WHERE_SIZE];
     glbp_net_where(agent->net, where);
     (void)fprintf(out, "glbpd %s runs as node %s with %s: datagrams at %s", GLBP_VERSION,
-                  config->node, config->path != NULL ? config->path : "the default config", where);
+                  config->node, config->path, where);
     put_address(out, "pool", glbp_http_port(agent->http, false) != 0, &config->http.listen.addr);
     put_address(out, "status", glbp_http_port(agent->http, true) != 0,
                 &config->http.admin_listen.addr);

@@ -2,8 +2,9 @@
  * Fuzzes the loading and reloading of gateway.json. The input is one of:
  * - a config;
  * - two configs separated by a line "===", where the second is a reload;
- * - a line "load" and a config, which is read from a file ("load" alone uses the defaults).
+ * - a line "load" and a config, which is read from a file.
  *
+ * A config that is parsed from memory need not name its keys.
  * Configs can refer to valid and invalid keys and a certificate in /proc/self/fd/200.
  */
 #include <fcntl.h>
@@ -18,6 +19,7 @@
 #include "agent/config/coverage.h"
 #include "agent/config/values.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/support/keyless.h"
 
 #define FOLDER_FD 200
 #define HEX64     "00112233445566778899aabbccddeeff00112233445566778899AABBCCDDEEFF"
@@ -159,21 +161,18 @@ static void check_warnings(const struct glbp_config *config)
     free(text);
 }
 
-/* Loads `path` if `load` is set, or else parses `text`. Returns NULL for an invalid config. */
-static struct glbp_config *load_and_check(const char *text, size_t len, bool load, const char *path)
+/* Loads `path`, or parses `text` if that is NULL. Returns NULL for an invalid config. */
+static struct glbp_config *load_and_check(const char *text, size_t len, const char *path)
 {
     struct glbp_config *config = NULL;
     char *messages = NULL;
     size_t messages_len = 0;
     FILE *errors = open_memstream(&messages, &messages_len);
-    int errors_n = load ? glbp_config_load(path, errors, &config)
-                        : glbp_config_parse(text, len, NAME, errors, &config);
+    int errors_n = path != NULL ? glbp_config_load(path, errors, &config)
+                                : parse_keyless(text, len, NAME, errors, &config);
     fclose(errors);
     FUZZ_REQUIRE((errors_n == 0) == (config != NULL) && errors_n >= 0);
-    check_messages(errors_n, messages, messages_len,
-                   load && path != NULL ? path
-                   : load               ? ""
-                                        : NAME);
+    check_messages(errors_n, messages, messages_len, path != NULL ? path : NAME);
     free(messages);
     if (config != NULL) {
         check_config(config);
@@ -187,7 +186,7 @@ static void load_file(const char *text, size_t len)
     int fd = openat(FOLDER_FD, NAME, O_WRONLY | O_CREAT | O_TRUNC, 0600);
     FUZZ_REQUIRE(fd >= 0 && write(fd, text, len) == (ssize_t)len);
     close(fd);
-    glbp_config_unref(load_and_check(NULL, 0, true, FILE_NAME));
+    glbp_config_unref(load_and_check(NULL, 0, FILE_NAME));
 }
 
 static int restarts(const struct glbp_config *before, const struct glbp_config *after)
@@ -220,21 +219,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         atexit(remove_files);
         made = true;
     }
-    if (size == sizeof(LOAD) - 2 && memcmp(text, LOAD, size) == 0) {
-        glbp_config_unref(load_and_check(NULL, 0, true, NULL));
-        return 0;
-    }
     if (size >= sizeof(LOAD) - 1 && memcmp(text, LOAD, sizeof(LOAD) - 1) == 0) {
         load_file(text + sizeof(LOAD) - 1, size - (sizeof(LOAD) - 1));
         return 0;
     }
     const char *second = size == 0 ? NULL : memmem(text, size, RELOAD, sizeof(RELOAD) - 1);
     struct glbp_config *one =
-        load_and_check(text, second == NULL ? size : (size_t)(second - text), false, NULL);
+        load_and_check(text, second == NULL ? size : (size_t)(second - text), NULL);
     if (one != NULL && second != NULL) {
         second += sizeof(RELOAD) - 1;
-        struct glbp_config *two =
-            load_and_check(second, size - (size_t)(second - text), false, NULL);
+        struct glbp_config *two = load_and_check(second, size - (size_t)(second - text), NULL);
         if (two != NULL)
             reload(one, two);
         glbp_config_unref(two);

@@ -25,7 +25,8 @@ static struct glbp_snapshot *make_snapshot(bool cname)
     struct glbp_table table = {
         .stamp = {.term = 1, .version = 1, .avg = "bff-1"}, .n = 3, .gateways = gateways};
     struct glbp_config *config = NULL;
-    FUZZ_REQUIRE(glbp_config_load(NULL, stderr, &config) == 0);
+    static const char text[] = "{\"auth\": {\"keys\": []}}";
+    FUZZ_REQUIRE(glbp_config_parse(text, sizeof(text) - 1, "gateway.json", stderr, &config) == 0);
     config->dns.cname = cname;
     gateways[0].agent = gateways[1].agent = GLBP_AGENT_LIVE;
     struct glbp_snapshot *snapshot = glbp_snapshot_new(config);

@@ -57,7 +57,7 @@ for (const [i, { text }] of JSON.parse(readFileSync(join(GOLDEN, 'config-forms.j
   put('config', `form-${i}`, text);
 put('config', 'variables', '{"node":"${BREAK}${LATIN}"}');
 put('config', 'many-errors', JSON.stringify(Object.fromEntries(Array.from({ length: 60 }, (_, i) => [`unknown${i}`, i]))));
-put('config', 'load', 'load');
+put('config', 'no-keys', '{"auth":{}}');
 put('config', 'load-file', Buffer.concat([Buffer.from('load\n'), configs[0][1]]));
 const whole = '{"node":"a","cluster":"c","state_dir":"/s","control":"/c","log":{"level":"debug"},'
   + '"transport":{"listen":"127.0.0.1:1","peers":["b","127.0.0.2:5"]},"http":{"threads":2,"listen":"",'

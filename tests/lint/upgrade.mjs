@@ -9,7 +9,7 @@ import { builtAgent, finish, read } from './files.mjs';
 const SCRIPT = 'deploy/upgrade/check.sh';
 /** The patterns are those for a unit that may set the variable LEVEL, which this line of the file uses. */
 const VARIABLE_LINE = 2;
-const WITH_VARIABLE = `{${'\n'.repeat(VARIABLE_LINE - 1)}"log": { "level": "\${LEVEL}" } }`;
+const WITH_VARIABLE = `{ "auth": { "keys": [] },${'\n'.repeat(VARIABLE_LINE - 1)}"log": { "level": "\${LEVEL}" } }`;
 const MISSING = '/nonexistent/file';
 
 /** @typedef {{ name: string, config: string, env?: Record<string, string> }} Sample */
@@ -28,6 +28,7 @@ const DOUBTFUL = [
 const CERTAIN = [
   { name: 'a misspelt setting beside a variable', config: WITH_VARIABLE.replace('level', 'levle'), env: { LEVEL: 'info' } },
   { name: 'a wrong value without a variable', config: '{ "log": { "level": "placeholder" } }' },
+  { name: 'a file without keys', config: '{}' },
   { name: 'another variable that is not set', config: WITH_VARIABLE.replace('LEVEL', 'OTHER') },
 ];
 

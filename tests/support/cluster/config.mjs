@@ -28,6 +28,7 @@ export function hostConfig(i, dir, { hello, hold, ipv6 = false, peers, key } = {
     control: `${dir}/run/control.sock`,
     log: { level: 'info', format: 'text' },
     transport: { listen: `${any}:3222` },
+    auth: key ? { mode: 'enforce', keys: [{ id: 1, file: key }] } : { keys: [] },
     http: {
       listen: `${any}:8080`,
       admin_listen: '127.0.0.1:8081',
@@ -47,7 +48,6 @@ export function hostConfig(i, dir, { hello, hold, ipv6 = false, peers, key } = {
   else
     config.transport.multicast = { group: ipv6 ? 'ff02::3222' : '239.255.32.22',
       interface: 'eth0' };
-  if (key) config.auth = { mode: 'enforce', keys: [{ id: 1, file: key }] };
   if (hello) config.groups[0].timers = { hello_ms: hello, hold_ms: hold };
   return config;
 }

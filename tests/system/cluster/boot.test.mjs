@@ -73,7 +73,7 @@ const MISSING = {
 /** Starts the agent and the forwarder behind the words of `wrap`, without each thing that may be late. */
 function assertExitCode(host, wrap, code) {
   for (const [thing, config] of Object.entries(MISSING)) {
-    host.config = config;
+    host.config = { auth: { keys: [] }, ...config };
     for (const program of [[GLBPD, '-c'], [GLBPCTL, 'forward']]) {
       // The shell forks, because older kernels move only children into a new time namespace.
       const { status, stderr } = runOn(host, [...wrap, 'sh', '-c', '"$@"; exit', 'sh', ...program, host.writeConfig()]);

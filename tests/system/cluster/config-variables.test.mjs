@@ -38,7 +38,7 @@ clusterTest('one file serves two hosts', { n: 2, started: false }, async (cluste
 function checkInstalled(path, variables) {
   const script = 'mount -t tmpfs none /etc && cd /etc && mkdir glbpd default && printf %s "$1" >glbpd/gateway.json'
     + ' && ln -s glbpd/gateway.json link && printf %s "$2" >default/glbpd && exec "$0" check-config "$3"';
-  return spawnSync('unshare', ['--mount', 'sh', '-c', script, GLBPCTL, '{"node": "${ROLE}-${N}"}', variables, path],
+  return spawnSync('unshare', ['--mount', 'sh', '-c', script, GLBPCTL, '{"node": "${ROLE}-${N}", "auth": {"keys": []}}', variables, path],
     { encoding: 'utf8' });
 }
 

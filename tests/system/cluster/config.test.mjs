@@ -65,7 +65,8 @@ const MISTAKES = [
   }, /"check_disk" is not an absolute path/, '"check_disk"'],
   ['https without a certificate', set(['http', 'tls'], { key: '/k' }), /tls: has no "certificate"/,
     '"tls"'],
-  ['a key file that is missing', keyFile(null), /key/, '/key"'],
+  ['no keys', (config) => { delete config.auth; }, /auth\.keys: is missing.*glbpctl genkey/, null],
+  ['a key file that is missing', keyFile(null), /glbpctl genkey/, '/key"'],
   ['a key file open to others', keyFile(`${DIGITS}\n`, 0o644), /0600|chmod|mode/, '/key"'],
   ['a key of 63 digits', keyFile(`${DIGITS.slice(1)}\n`, 0o600), /64/, '/key"'],
   ['a date that is none', (config, text, dir) => {
@@ -160,9 +161,9 @@ test('broken config files', { timeout: 400000 }, async (t) => {
 
 // [what /etc/glbpd is made by, exit code, what is said]
 const PLACES = [
-  ['true', 0, /^glbpd: .* only the defaults were checked.*\n$/],
-  ['touch glbpd', 0, /^glbpd: .* only the defaults were checked.*\n$/],
-  ['mkdir glbpd && echo {} >glbpd/gateway.json', 0, /^$/],
+  ['true', 2, /^glbpd: \/etc\/glbpd\/gateway\.json does not exist; .* --check -c FILE\n$/],
+  ['touch glbpd', 2, /^glbpd: \/etc\/glbpd\/gateway\.json does not exist; .* --check -c FILE\n$/],
+  [`mkdir glbpd && echo '{"auth": {"keys": []}}' >glbpd/gateway.json`, 0, /^$/],
   ['mkdir glbpd && echo >glbpd/gateway.json', 2, /^\/etc\/glbpd\/gateway\.json:/],
   ['mkdir -m 000 glbpd', 2, /^\/etc\/glbpd\/gateway\.json: cannot be read: Permission denied$/m],
   ['ln -s glbpd glbpd', 2, /^\/etc\/glbpd\/gateway\.json: cannot be read: Too many levels/],
@@ -176,7 +177,7 @@ test('a guessed way to validate a file leads to --check -c FILE', () => {
   }
 });
 
-test('without -c, only a file that is not there makes it run with the defaults', async (t) => {
+test('without -c, it reads the installed file, and has no defaults to fall back on', async (t) => {
   for (const [make, code, says] of PLACES)
     await t.test(make, () => {
       // Root without a capability, so that modes count for it, and an /etc of its own.

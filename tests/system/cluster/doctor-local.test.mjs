@@ -133,7 +133,7 @@ clusterTest('doctor checks the syntax of the file that the agent loaded, and not
     assert.ok(broken.includes(`this host: ${host.file}:1:16 has a syntax error`), broken);
     assert.doesNotMatch(broken, /secret/);
     assert.match(await afterEdit(''), /gateway\.json\S* has a syntax error/);
-    assert.doesNotMatch(await afterEdit('// a comment\n{ "expand_env": true, "node": "${UNSET}", "auth": { "keys": [ { "id": 1, "file": "/none" } ] }, }'),
+    assert.doesNotMatch(await afterEdit('// a comment\n{ "node": "${UNSET}", "auth": { "keys": [ { "id": 1, "file": "/none" } ] }, }'),
       /gateway\.json|UNSET|none/);
 
     writeFileSync(host.file, BROKEN);

@@ -88,6 +88,22 @@ clusterTest('a host that made a key of its own keeps the old one in use', { n: 3
     await signsWith(cluster, 2);
   });
 
+clusterTest('a reload drops no key while other hosts reach the agent, unless the file has an empty list', { n: 1 },
+  async ({ hosts: [host] }) => {
+    host.config.auth = auth(host, [1]);
+    reload(host);
+    const { transport } = host.config;
+    for (const [settings, error] of [[{}, /auth\.keys: is missing/], [{ transport: { listen: '127.0.0.1' } }, /restart the agent/]]) {
+      Object.assign(host.config, { auth: undefined }, settings);
+      host.writeConfig();
+      assert.match(host.ctl('reload').stderr, error);
+      assert.equal((await host.status()).auth, 'enforce');
+    }
+    Object.assign(host.config, { auth: { keys: [] }, transport });
+    reload(host);
+    await eventually(async () => assert.match((await host.status()).warnings.join('\n'), /no keys/));
+  });
+
 clusterTest('a dead host is forgotten at once, and comes back as any other', { n: 3 },
   async (cluster, t) => {
     const avg = cluster.avg();

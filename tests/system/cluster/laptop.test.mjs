@@ -61,7 +61,7 @@ class Laptop {
   /** Resolves once the agent has started or exited. */
   async start(settings = {}, env = {}) {
     const file = join(this.dir, `${this.processes.length}.json`);
-    fs.writeFileSync(file, JSON.stringify({ node: 'laptop', groups: GROUPS, ...settings }), { mode: 0o644 });
+    fs.writeFileSync(file, JSON.stringify({ node: 'laptop', auth: { keys: [] }, groups: GROUPS, ...settings }), { mode: 0o644 });
     const agent = new Process(this.asUser(env, 'glbpd', ['-c', file]), { log: `${file}.log` });
     this.processes.push(agent);
     await until('the agent', () => agent.exit || /-START: /.test(agent.text()), 30000);
@@ -196,7 +196,9 @@ laptopTest('on a host where glbpd is installed, the agent exits and says what to
 });
 
 laptopTest('after an agent has run as root, the error names what to remove', async (laptop) => {
-  const asRoot = new Process(['nsenter', '-t', laptop.keeper.pid, '-m', '-n', '/run/bin/glbpd'], { log: join(laptop.dir, 'root.log') });
+  const file = join(laptop.dir, 'root.json');
+  fs.writeFileSync(file, JSON.stringify({ node: 'laptop', auth: { keys: [] } }));
+  const asRoot = new Process(['nsenter', '-t', laptop.keeper.pid, '-m', '-n', '/run/bin/glbpd', '-c', file], { log: join(laptop.dir, 'root.log') });
   laptop.processes.push(asRoot);
   await until('the agent of root', () => /-START: /.test(asRoot.text()), 30000);
   await asRoot.end();

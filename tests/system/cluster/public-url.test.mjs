@@ -44,7 +44,6 @@ consumerTest('the checks of docs/modes/setup-client.md notice when nginx dies', 
   assert.deepEqual(translated, checks);
   const { cert, key } = makeCertificate(join(tools.dir, 'site'), 'bff.example.com');
   for (const host of cluster.hosts) {
-    host.config.expand_env = true;
     host.config.groups[0].checks = checks;
     startProxy(tools, host, `listen 443 ssl; ssl_certificate ${cert}; ssl_certificate_key ${key}; ${PROXY}`);
     host.startAgent();

@@ -172,7 +172,7 @@ const SETTINGS = [
   mistake(['restart_needed'], (config) => { config.http.threads = 1; }, ONLY_CUT),
   mistake(['listener'], (config) => { config.http.haproxy_agent = '0.0.0.0:3000'; }, { starts: true }),
   mistake(['permissive'], (config) => { config.auth.mode = 'permissive'; }),
-  mistake(['no_keys', 'rejected'], (config) => { delete config.auth; }, ONLY_START),
+  mistake(['no_keys', 'rejected'], (config) => { config.auth = { keys: [] }; }, ONLY_START),
   mistake(['rejected'], (config, host) => { config.auth.keys[0].file = writeKey(host.dir, 1, 'another'); }, ONLY_START),
   mistake(['key_pending'], (config, host) => config.auth.keys.push({ id: 2, file: writeKey(host.dir, 2, 'next') })),
   mistake(['key_expired'], (config) => { config.auth.keys[0].send_until = PAST; }),

@@ -81,8 +81,8 @@ export const cases = [
     name: 'warnings: no keys, a list in another order, a machine that takes an address',
     services: [],
     async run({ hosts: [first, second, unrelated] }) {
-      first.configure({ auth: undefined });
-      second.configure({ auth: undefined, ...listing(...ipv4(3).reverse()) });
+      first.configure({ auth: { keys: [] } });
+      second.configure({ auth: { keys: [] }, ...listing(...ipv4(3).reverse()) });
       for (const host of [first, second]) host.start(...host.services);
       await logged(first, /no keys are enforced/);
       await warned(first, /bff-2 has a different list of addresses/);

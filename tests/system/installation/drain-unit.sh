@@ -32,7 +32,7 @@ write_agent_config() {
     on "$1" tee /etc/default/glbpd >/dev/null <<<ADDRESS=10.0.0.101
     on "$1" tee /etc/glbpd/gateway.json >/dev/null <<END
 {
-  "expand_env": true,
+  "auth": { "keys": [] },
   "transport": { "peers": [ "10.0.0.1", "10.0.0.2", "10.0.0.3" ] },
   "http": { "listen": "127.0.0.1:8080" },
   "groups": [

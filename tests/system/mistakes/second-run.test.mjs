@@ -165,7 +165,7 @@ describe('a second run', SIDE_BY_SIDE, () => {
   });
 
   trial('works after a failure: the operator interrupts it, on a host whose agent ran with the sample', { hosts: 2 }, async ([host]) => {
-    await host.root.run('systemctl start glbpd');
+    await host.root.run('install -o glbpd -m 400 /run/logs/key /etc/glbpd && systemctl start glbpd');
     await restores(host, async () => assert.match((await interrupt(host, 'TERM', 'systemctl', "'start glbpd-forward'")).output, UNDONE));
     await succeeds(host, {}, /^wrote \/etc\/glbpd\/gateway\.json\nstarted glbpd$/m);
   });

@@ -47,7 +47,7 @@ function startOn(host, argv) {
 function startInEmptyRoot(host, config, files) {
   const root = join(host.dir, 'root');
   run(INSTALL, ['--root', root]);
-  write(root, { ...files, 'etc/glbpd/gateway.json': JSON.stringify({ node: host.name, ...config }) });
+  write(root, { ...files, 'etc/glbpd/gateway.json': JSON.stringify({ node: host.name, auth: { keys: [] }, ...config }) });
   for (const directory of ['run', 'var/lib']) mkdirSync(join(root, directory), { recursive: true });
   startOn(host, ['chroot', root, '/usr/local/bin/glbpd']);
   return root;

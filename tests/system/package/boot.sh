@@ -4,7 +4,8 @@
 # Host 3 reboots, and its agent and forwarder start before it has its name, its address and a file.
 
 # The check is for the sake of its CA file: it fails, but costs only a little weight.
-LATE_CONFIG='{ "url_allow": [ "http://10.77.0.1:3000", "http://10.77.0.2:3000", "http://10.77.0.3:3000" ],
+LATE_CONFIG='{ "auth": { "keys": [ { "id": 1, "file": "/etc/glbpd/key" } ] },
+    "url_allow": [ "http://10.77.0.1:3000", "http://10.77.0.2:3000", "http://10.77.0.3:3000" ],
     "groups": [ { "addresses": [ "10.77.0.101" ], "ports": [ 3000 ], "weighting": { "upper": 50 },
         "checks": [ { "url": "https://localhost/", "ca": "/run/late.pem", "decrement": 1 } ] } ] }'
 
@@ -51,7 +52,7 @@ typo_fails_after_boot() {
 # The wait for a name ends before systemd's patience does.
 localhost_starts_at_boot() {
     on 3 bash -c 'touch /run/systemd/notify; hostname localhost; cp /etc/glbpd/gateway.json /srv/before.json
-        sed -i "1s/{/{ \"expand_env\": true, \"node\": \"bff-3\",/; s/\"ports\"/\"labels\": { \"host\": \"\${HOSTNAME}\" }, &/" /etc/glbpd/gateway.json
+        sed -i "1s/{/{ \"node\": \"bff-3\",/; s/\"ports\"/\"labels\": { \"host\": \"\${HOSTNAME}\" }, &/" /etc/glbpd/gateway.json
         systemctl restart glbpd && [ $SECONDS -ge 29 ]'
     local status=$?
     end_boot 3

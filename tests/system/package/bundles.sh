@@ -6,7 +6,7 @@
 bundle_installs() {
     on 2 systemctl reset-failed
     on 2 userdel glbpd && on 2 userdel glbpd-apply && on 2 rm -rf /etc/glbpd /var/lib/glbpd && warns_of_taken_port on 2 "$@" &&
-        awaits_configuration "$@" && on 2 systemctl start glbpd && until_true 20 all_in_pool 2 &&
+        awaits_configuration "$@" && awaits_key && give_key 2 && on 2 systemctl start glbpd && until_true 20 all_in_pool 2 &&
         on 2 systemctl is-enabled glbpd && forwarder_is_off && on 2 systemctl reload glbpd &&
         [ "$(on 2 stat -c %U "/proc/$(agent_pid)")" = glbpd ] && on 2 glbpctl version &&
         ! on 2 grep -E ' /(usr/)?lib.*\.so' "/proc/$(agent_pid)/maps"

@@ -10,7 +10,7 @@ address_leads_to() {
     on 1 curl -s -m 1 http://10.77.0.101:3000/api/whoami | grep -q "bff-$1"
 }
 start_forwarder() {
-    on "$1" tee /etc/glbpd/gateway.json <<<'{ "groups": [ { "addresses": [ "10.77.0.101" ], "ports": [ 3000 ] } ] }' &&
+    on "$1" tee /etc/glbpd/gateway.json <<<"{ $AUTH, "'"groups": [ { "addresses": [ "10.77.0.101" ], "ports": [ 3000 ] } ] }' &&
         on "$1" systemctl restart glbpd && on "$1" systemctl enable --now glbpd-forward && return
     on "$1" journalctl --no-pager -u glbpd-forward
     return 1

@@ -3,6 +3,13 @@
 # What every format must do when it is installed or upgraded, on host 2. COMMAND installs or upgrades.
 : "${dir:?}"
 
+# The line of the sample, for the files that replace it.
+AUTH='"auth": { "keys": [ { "id": 1, "file": "/etc/glbpd/key" } ] }'
+
+# give_key N: the same on all hosts.
+give_key() {
+    printf '%064d\n' 7 | on "$1" sh -c 'umask 377 && cat >/etc/glbpd/key && chown glbpd /etc/glbpd/key'
+}
 agent_pid() {
     on 2 systemctl show -P MainPID glbpd
 }
@@ -23,6 +30,11 @@ warns_of_taken_port() {
 awaits_configuration() {
     is_only_enabled && on 2 "$@" && is_only_enabled
 }
+# After a first installation, the output has said how to get a key. There is none, so the agent does not start.
+awaits_key() {
+    grep 'glbpctl genkey' "$dir/installation" && on 2 test ! -e /etc/glbpd/key && ! on 2 systemctl start glbpd &&
+        on 2 journalctl --sync && on 2 journalctl -q -n 10 -u glbpd | grep 'cannot be opened.*glbpctl genkey'
+}
 # starts_if_configured COMMAND…
 starts_if_configured() {
     ! on 2 systemctl is-active glbpd && on 2 test -f /etc/glbpd/gateway.json && on 2 "$@" &&
@@ -37,7 +49,7 @@ ships_nginx_files() {
 }
 needs_its_file() {
     on 2 bash -c 'mv /etc/glbpd/gateway.json /srv; ! systemctl restart glbpd &&
-            [ "$(systemctl show -P ExecMainStatus glbpd)" = 2 ] && glbpd --check
+            [ "$(systemctl show -P ExecMainStatus glbpd)" = 2 ] && ! glbpd --check
         status=$?; mv /srv/gateway.json /etc/glbpd && systemctl restart glbpd && exit $status'
 }
 
@@ -56,7 +68,7 @@ refuses_upgrade() {
     before=$(agent_pid)
     on 2 cp "$glbpctl" /etc/glbpd/gateway.json /srv && on 2 sed -i s/admin_listen/admin_lister/g "$glbpctl" || return 1
     on 2 tee /etc/default/glbpd <<<'ADMIN=127.0.0.1:8081'
-    on 2 tee /etc/glbpd/gateway.json <<<'{ "expand_env": true, "http": { "admin_lister": "${ADMIN}" } }'
+    on 2 tee /etc/glbpd/gateway.json <<<"{ $AUTH, "'"http": { "admin_lister": "${ADMIN}" } }'
     is_refused "new version refuses" "$@" && grep -q admin_lister "$dir/output" &&
         on 2 rm /etc/glbpd/gateway.json && is_refused "gateway.json is missing" "$@" &&
         on 2 grep -q admin_lister "$glbpctl" && [ "$(agent_pid)" = "$before" ] &&
@@ -74,8 +86,9 @@ restoring_config() {
     on 2 bash -c 'mv /srv/before.json /etc/glbpd/gateway.json && rm -rf /etc/default/glbpd /etc/systemd/system/glbpd.service.d &&
         systemctl daemon-reload && systemctl restart glbpd' && return $status
 }
+# write_config SETTINGS [AUTH]
 write_config() {
-    on 2 tee /etc/glbpd/gateway.json <<<"{ \"expand_env\": true, $1 }"
+    on 2 tee /etc/glbpd/gateway.json <<<"{ $1, ${2-$AUTH} }"
 }
 write_drop_in() {
     printf '%s\n' '[Service]' "$@" | on 2 sh -c 'mkdir -p "$0" && cat >"$0/site.conf"' /etc/systemd/system/glbpd.service.d
@@ -100,7 +113,7 @@ refuses_pending_errors() {
     on 2 tee /etc/default/glbpd <<<NAME=bff-2 && write_config '"node": "${NAME}"' && write_drop_in Environment=LEVEL=info &&
         on 2 systemctl daemon-reload && on 2 systemctl restart glbpd || return 1
     write_config '"nodde": "${NAME}", "log": { "level": "${LEVEL}" }' && keeps_agent nodde "$@" &&
-        write_config '"auth": { "keys": [ { "id": 1, "file": "/etc/glbpd/kye" } ] }' && keeps_agent kye "$@" &&
+        write_config '"node": "bff-2"' "${AUTH/glbpd\/key/glbpd/kye}" && keeps_agent kye "$@" &&
         write_config '"node": "${NAEM}"' && keeps_agent "NAEM is not set" "$@" &&
         write_config '"node": "${NAME}"' && on 2 tee /etc/default/glbpd <<<'export NAME=bff-2' && keeps_agent "NAME is not set" "$@" &&
         on 2 systemctl stop glbpd && on 2 "$@"
@@ -125,12 +138,27 @@ upgrades_with_other_values() {
         on 2 rm /etc/default/glbpd && on 2 tee /srv/variables <<<URL=http://10.77.0.2:3000 &&
         write_config '"url_allow": [ "http://10.77.0.2:3000" ], '"$groups" && restarts_agent "$@"
 }
-# upgrades_with_template COMMAND…: gateway.json is not the file that the unit runs on.
-upgrades_with_template() {
-    write_config '"node": "@NAME@"' &&
+# start_on_template [AUTH]: gateway.json is not the file that the unit runs on.
+start_on_template() {
+    write_config '"node": "@NAME@"' "$@" &&
         write_drop_in 'ExecStartPre=sh -c "sed s/@NAME@/bff-2/ /etc/glbpd/gateway.json >/run/glbpd/gateway.json"' \
             ExecStart= 'ExecStart=glbpd -c /run/glbpd/gateway.json' &&
-        on 2 systemctl daemon-reload && on 2 systemctl restart glbpd && restarts_agent "$@"
+        on 2 systemctl daemon-reload && on 2 systemctl restart glbpd
+}
+upgrades_with_template() {
+    start_on_template "$AUTH" && restarts_agent "$@"
+}
+# forget_keys FILE: leaves an agent as one of 0.20.0 can be: it runs without a key, and its file does not mention any.
+forget_keys() {
+    until_true 10 on 2 sh -c 'glbpctl status 2>&1 | grep "no keys"' && on 2 tee "$1" <<<'{ "node": "bff-2" }'
+}
+# refuses_missing_keys COMMAND…: until the file has the empty list, and also if the unit runs on another file.
+refuses_missing_keys() {
+    local keyless='"auth": { "keys": [] }'
+    write_config '"node": "bff-2"' "$keyless" && on 2 systemctl restart glbpd && forget_keys /etc/glbpd/gateway.json &&
+        keeps_agent "glbpctl genkey" "$@" &&
+        write_config '"node": "bff-2"' "$keyless" && on 2 "$@" && on 2 systemctl is-active glbpd &&
+        start_on_template "$keyless" && forget_keys /run/glbpd/gateway.json && keeps_agent "glbpctl genkey" "$@"
 }
 # The installed version checks the file if the new one, here a copy with one changed letter, lacks a library.
 checks_without_libraries() {
@@ -138,7 +166,9 @@ checks_without_libraries() {
     on 2 tee /srv/check.sh <deploy/upgrade/check.sh >/dev/null &&
         on 2 sh -c 'sed s/libjansson/libjanssen/ /usr/bin/glbpctl >/srv/unloadable && chmod +x /srv/unloadable' &&
         on 2 "${upgrade[@]}" && write_config '"nodde": "bff-2"' && keeps_agent nodde "${upgrade[@]}" &&
-        grep 'needs libraries' "$dir/output"
+        grep 'needs libraries' "$dir/output" &&
+        write_config '"node": "bff-2"' '"auth": { "keys": [] }' && on 2 systemctl restart glbpd && on 2 "${upgrade[@]}" &&
+        forget_keys /etc/glbpd/gateway.json && keeps_agent "has no auth.keys" "${upgrade[@]}"
 }
 # check_pending_edits INSTALLER COMMAND…
 check_pending_edits() {
@@ -146,6 +176,7 @@ check_pending_edits() {
     check "$1 upgrades a file that needs a drop-in, without a reload" restoring_config upgrades_with_drop_in "${@:2}"
     check "$1 upgrades a unit whose variables check-config gets wrong" restoring_config upgrades_with_other_values "${@:2}"
     check "$1 upgrades a unit that runs on another file" restoring_config upgrades_with_template "${@:2}"
+    check "$1 stops if the agent has no key, unless its file says so" restoring_config refuses_missing_keys "${@:2}"
 }
 reloads_by_other_socket() {
     local control='"control": "/run/glbpd/other.sock"'

@@ -46,7 +46,7 @@ test("the configuration serves the pool at the app's URLs, and takes a failed ga
   const [bff1] = await site.install(`// /etc/glbpd/gateway.json\n${config}`);
   await site.start();
   await bff1.untilWeights([10, 10, 10]);
-  await bff1.root.type(replace(commands, 'sudo ', '').replace('glbpctl doctor', '! $&'));
+  await bff1.root.type(replace(commands, 'sudo ', ''));
   await bff1.root.run('touch /run/unhealthy');
   await site.each((host) => host.untilWeights([0, 10, 10]));
 

@@ -19,7 +19,7 @@ const CLIENT = `import { createGlbp } from 'glbp-client'
  */
 export async function changeAddress(recipe, site, named) {
   const url = named ? ', "url": "http://${HOSTNAME%%.*}.example.com:3000"' : '';
-  const config = configWith(`"expand_env": true, "groups": [ { "name": "web"${url} } ]`);
+  const config = configWith(`"groups": [ { "name": "web"${url} } ]`);
   await bootPlainHosts(site);
   const [bff1, , bff3] = site.hosts;
   await site.each(async (host) => {

@@ -475,7 +475,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await user.type(recipe.take('console'));
     assert.match(await user.run('curl -sSf http://127.0.0.1:8081'), /<title>/);
     assert.doesNotMatch(await user.run('ss -Hltun src 0.0.0.0'), /:(3222|808\d)/, 'the agent listens on loopback only');
-    await eventually(async () => assert.match((await findings(user)).join('\n'), /^.*no peers.*\n.*no other agent.*\n.*no keys.*$/));
+    await eventually(async () => assert.match((await findings(user)).join('\n'), /^.*no peers.*\n.*no other agent.*$/));
     await laptop.stopGateway();
     await laptop.untilWeights([0]);
   });
@@ -488,7 +488,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await user.save(replace(file, '"checks": []', recipe.spans.find((span) => span.startsWith('"checks"'))), 'three.json');
     user.start('agents', recipe.take('sh'));
     await laptop.untilWeights([10, 10, 10]);
-    await eventually(async () => assert.match((await findings(user, 'glbpctl -s bff-1.sock')).join('\n'), /^.*no keys.*$/));
+    await eventually(async () => assert.match(await user.run('glbpctl -s bff-1.sock doctor'), /^nothing is wrong/));
     await laptop.stopGateway(3002);
     await user.type(recipe.take('console'));
     assert.equal((await laptop.getJson('http://127.0.0.3:8080/pool/web')).members, 3);

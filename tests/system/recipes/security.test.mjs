@@ -20,6 +20,11 @@ async function setAuth({ root }, line) {
   await root.save(file.replace(/"auth": .*\}/, line.trim()), '/etc/glbpd/gateway.json');
 }
 
+test('the first key is copied with the commands of a rotation, which run below', () => {
+  const [first, next] = ['Give a running cluster its first key', 'Rotate the key'].map((title) => page.section(title).code({ language: 'sh' }));
+  assert.equal(first, next.replaceAll('key-2', 'key'));
+});
+
 async function followRotation(site) {
   const section = page.section('Rotate the key');
   const [afterAdding, showStatus, afterRemoving] = section.spans.filter((span) => span.startsWith('sudo glbpctl '));

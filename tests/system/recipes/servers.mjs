@@ -10,7 +10,6 @@ const INSTALL = fileURLToPath(new URL('../../../deploy/install', import.meta.url
 /** The check goes through nginx, and Prometheus can reach the agents. */
 export const NGINX_CONFIG = `// /etc/glbpd/gateway.json
 {
-  "expand_env": true,
   "auth": { "keys": [ { "id": 1, "file": "/etc/glbpd/key" } ] },
   "transport": { "peers": [ "bff-1", "bff-2", "bff-3" ] },
   "http": { "admin_listen": "0.0.0.0:8081" },

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/support/keyless.h"
 #include "tests/unit/check/fixture.h"
 
 #define GROUPS     32
@@ -167,7 +168,7 @@ static void parse_plans(void)
     fputs("]}", out);
     fclose(out);
     glbp_config_unref(config);
-    ck_assert_int_eq(glbp_config_parse(text, len, "gateway.json", stderr, &config), 0);
+    ck_assert_int_eq(parse_keyless(text, len, "gateway.json", stderr, &config), 0);
     free(text);
 }
 

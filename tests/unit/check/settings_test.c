@@ -8,6 +8,7 @@
 #include "agent/check/identity.h"
 #include "agent/config/memory.h"
 #include "agent/config/settings.h"
+#include "tests/support/keyless.h"
 #include "tests/unit/check/fixture.h"
 
 #define PREFIX "groups[].checks[]."
@@ -64,7 +65,7 @@ static struct glbp_config *parse(const char *target, const char *name, const cha
     char messages[1024];
     FILE *errors = fmemopen(messages, sizeof(messages), "w");
     struct glbp_config *config = NULL;
-    (void)glbp_config_parse(text, strlen(text), "gateway.json", errors, &config);
+    (void)parse_keyless(text, strlen(text), "gateway.json", errors, &config);
     fclose(errors);
     return config;
 }

@@ -5,6 +5,7 @@
 #include "agent/config/clash.h"
 #include "agent/config/ownaddr.h"
 #include "agent/config/values.h"
+#include "tests/support/keyless.h"
 #include "tests/unit/config/config_test.h"
 
 #define NONE      GLBP_CLASH_NONE
@@ -97,7 +98,7 @@ static struct glbp_config *load(const struct row *row)
     for (char *quote = text; (quote = strchr(quote, '\'')) != NULL;)
         *quote = '"';
     struct glbp_config *config;
-    ck_assert_int_eq(glbp_config_parse(text, strlen(text), "gateway.json", stderr, &config), 0);
+    ck_assert_int_eq(parse_keyless(text, strlen(text), "gateway.json", stderr, &config), 0);
     struct glbp_addr own = address(row->own != NULL ? row->own : "10.0.0.1");
     ck_assert(glbp_ownaddr_apply(config, &own));
     return config;

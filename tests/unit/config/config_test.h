@@ -10,6 +10,7 @@ TCase *config_clash(void);
 TCase *config_forms(void);
 TCase *config_helpers(void);
 TCase *config_hints(void);
+TCase *config_keys(void);
 TCase *config_load(void);
 TCase *config_reload(void);
 TCase *config_memory(void);

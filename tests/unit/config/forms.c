@@ -7,6 +7,7 @@
 #include "agent/config/config.h"
 #include "agent/config/ownaddr.h"
 #include "agent/config/values.h"
+#include "tests/support/keyless.h"
 #include "tests/unit/config/config_test.h"
 
 static json_t *cases;
@@ -16,7 +17,7 @@ static struct glbp_config *parse(const char *text)
 {
     struct glbp_config *config = NULL;
     FILE *out = fmemopen(errors, sizeof(errors), "w");
-    int errors_n = glbp_config_parse(text, strlen(text), "f", out, &config);
+    int errors_n = parse_keyless(text, strlen(text), "f", out, &config);
     fclose(out);
     ck_assert_msg(errors_n <= 1, "one cause, several errors: %s", errors);
     return config;
@@ -46,6 +47,7 @@ START_TEST(shared_case)
         return;
     }
     ck_assert_msg(config != NULL, "%s: %s", name, errors);
+    (void)json_object_del(config->source, "auth"); /* added by parse_keyless() */
     ck_assert_msg(json_equal(config->source, json_object_get(test, "same_as")), "%s", name);
     ck_assert_msg(notice == NULL ? config->notices == NULL
                                  : strstr(config->notices, notice) != NULL,

@@ -9,8 +9,13 @@
 #include "agent/base/addr.h"
 #include "agent/config/config.h"
 #include "agent/config/ownaddr.h"
+#include "tests/support/keyless.h"
 #include "tests/support/skip.h"
 #include "tests/unit/config/config_test.h"
+
+#define EMPTY                                                                                      \
+    "the file is empty: write at least { \"auth\": { \"keys\": [ { \"id\": 1, \"file\": "          \
+    "\"/etc/glbpd/key\" } ] } }\n"
 
 static char messages[32768]; /* from the last parse() */
 
@@ -19,7 +24,7 @@ static struct glbp_config *parse_bytes(const char *text, size_t len)
     struct glbp_config *config = NULL;
     FILE *out = fmemopen(messages, sizeof(messages), "w");
     messages[0] = '\0';
-    int n = glbp_config_parse(text, len, "gateway.json", out, &config);
+    int n = parse_keyless(text, len, "gateway.json", out, &config);
     fclose(out);
     ck_assert_int_eq(n == 0, config != NULL);
     return config;
@@ -61,10 +66,9 @@ START_TEST(invalid_json_is_reported_with_position)
     memset(deep, '[', 100000);
     refused(deep, 100000, "gateway.json:1:2049: the brackets are nested too deeply\n");
     free(deep);
-    refused("", 0, "gateway.json:1:1: the file is empty: write {} to use the defaults\n");
-    refused("\xef\xbb\xbf", 3,
-            "gateway.json:1:1: the file is empty: write {} to use the defaults\n");
-    refused("\n \n", 3, "gateway.json:3:1: the file is empty: write {} to use the defaults\n");
+    refused("", 0, "gateway.json:1:1: " EMPTY);
+    refused("\xef\xbb\xbf", 3, "gateway.json:1:1: " EMPTY);
+    refused("\n \n", 3, "gateway.json:3:1: " EMPTY);
     refused("\xff\xfe{\0}\0", 6,
             "gateway.json:1:4: is not UTF-8 text (UTF-16?): save the file as UTF-8\n");
     refused("{\"node\": \"a\",\n \0}", 17,
@@ -245,21 +249,16 @@ START_TEST(omitted_settings_get_defaults)
 }
 END_TEST
 
-START_TEST(defaults_load_without_file)
+START_TEST(the_node_defaults_to_the_host_name)
 {
-    struct glbp_config *config = NULL;
-    FILE *out = fmemopen(messages, sizeof(messages), "w");
+    struct glbp_config *config = parse("{}");
     char host[256] = "";
-    messages[0] = '\0';
-    int n = glbp_config_load(NULL, out, &config);
-    fclose(out);
     gethostname(host, sizeof(host) - 1);
-    if (n > 0) { /* a host without a usable name */
-        ck_assert_ptr_nonnull(strstr(messages, "built-in defaults: node: the host name"));
+    if (config == NULL) { /* a host without a usable name */
+        ck_assert_ptr_nonnull(strstr(messages, "node: the host name"));
         report_skip("the host name is not a valid node name");
         return;
     }
-    ck_assert_ptr_null(config->path);
     ck_assert_int_eq(strcasecmp(config->node, host), 0);
     ck_assert_uint_eq(config->groups_n, 1);
     glbp_config_unref(config);
@@ -436,7 +435,7 @@ TCase *config_load(void)
                         sizeof(floods) / sizeof(*floods));
     tcase_add_test(tcase, damaged_files_are_parsed_safely);
     tcase_add_test(tcase, omitted_settings_get_defaults);
-    tcase_add_test(tcase, defaults_load_without_file);
+    tcase_add_test(tcase, the_node_defaults_to_the_host_name);
     tcase_add_test(tcase, explicit_values_are_stored);
     tcase_add_test(tcase, multicast_is_on_when_neither_it_nor_peers_is_given);
     tcase_add_test(tcase, node_address_follows_transport);

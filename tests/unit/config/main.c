@@ -15,6 +15,7 @@ int main(int argc, char **argv)
     suite_add_tcase(suite, config_forms());
     suite_add_tcase(suite, config_helpers());
     suite_add_tcase(suite, config_hints());
+    suite_add_tcase(suite, config_keys());
     suite_add_tcase(suite, config_load());
     suite_add_tcase(suite, config_reload());
     suite_add_tcase(suite, config_memory());

@@ -19,6 +19,7 @@ static const char *const texts[] = {
     "\"http://a\",\"checks\":[{\"url\":\"http://a/?b\",\"headers\":[\"A: b\"],\"expect\":[200],"
     "\"body\":\"x\",\"unix\":\"/u\"},{\"file\":\"/f\"}]},{\"name\":\"b\",\"id\":2,"
     "\"weight\":10,\"preempt\":true,\"checks\":\"/up\"}],"
+    "\"auth\":{\"keys\":[]},"
     "\"frontend\":{\"agents\":[\"http://a\"],\"gateways\":[{\"url\":\"http://a\"}]}}",
     "{\"nod\":\"a\",\"node\":\"B\",\"transport\":{\"peers\":[\"10.0.0\"]},\"auth\":{\"keys\":[{"
     "\"id\":1,"

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "agent/config/config.h"
+#include "tests/support/keyless.h"
 #include "tests/unit/config/config_test.h"
 
 #define GROUP(json)              "{\"groups\": {" json "}}"
@@ -16,7 +17,7 @@
 static struct glbp_config *parse(const char *text)
 {
     struct glbp_config *config = NULL;
-    ck_assert_int_eq(glbp_config_parse(text, strlen(text), "f", stderr, &config), 0);
+    ck_assert_int_eq(parse_keyless(text, strlen(text), "f", stderr, &config), 0);
     return config;
 }
 

@@ -7,12 +7,13 @@
 #include "agent/config/config.h"
 #include "agent/config/ownaddr.h"
 #include "agent/config/settings.h"
+#include "tests/support/keyless.h"
 #include "tests/unit/config/config_test.h"
 
 static struct glbp_config *valid(const char *text)
 {
     struct glbp_config *config = NULL;
-    ck_assert_int_eq(glbp_config_parse(text, strlen(text), "gateway.json", stderr, &config), 0);
+    ck_assert_int_eq(parse_keyless(text, strlen(text), "gateway.json", stderr, &config), 0);
     return config;
 }
 

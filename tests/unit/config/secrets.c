@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "agent/config/config.h"
+#include "tests/support/keyless.h"
 #include "tests/unit/config/config_test.h"
 
 #define SECRET       "hunter"
@@ -19,7 +20,7 @@ static void parse(const char *text)
     struct glbp_config *config = NULL;
     printed[0] = '\0';
     FILE *out = fmemopen(printed, sizeof(printed), "w");
-    if (glbp_config_parse(text, strlen(text), "f", out, &config) == 0)
+    if (parse_keyless(text, strlen(text), "f", out, &config) == 0)
         glbp_config_warn(config, out);
     fclose(out);
     glbp_config_unref(config);
@@ -56,7 +57,7 @@ static const struct {
     {"[\"hunter\\u0000\"]", "f:1:15: a string cannot contain \\u0000"},
     {"[\"hunter", "f:1:8: unexpected end of file"},
     {"[hunter]", "f:1:7: unexpected word or number"},
-    {"{} \"hunter\"", "f:1:11: end of file expected"},
+    {"[] \"hunter\"", "f:1:11: end of file expected"},
     {"hunter", "f:1:6: is not a JSON object"},
     {"{\"A: hunter\": 1, \"A: hunter\": 1}", "f:1:28: duplicate key \"A\""},
 

@@ -116,7 +116,8 @@ START_TEST(agent_runs_while_http_port_is_in_use)
     agent_start();
     while (!active) {
         json_t *status = agent_status();
-        json_t *warning = json_array_get(json_object_get(status, "warnings"), 1);
+        /* It is the first, since an agent on loopback does not warn that it has no key. */
+        json_t *warning = json_array_get(json_object_get(status, "warnings"), 0);
         json_t *group = json_array_get(json_object_get(status, "groups"), 0);
         ck_assert_ptr_nonnull(strstr(json_string_value(warning), want));
         active = strcmp(json_string_value(json_object_get(group, "state")), "Active") == 0;
@@ -244,7 +245,6 @@ int main(void)
     suite_add_tcase(suite, agent_drain_tcase());
     suite_add_tcase(suite, agent_flood_tcase());
     suite_add_tcase(suite, agent_start_tcase());
-    suite_add_tcase(suite, agent_defaults_tcase());
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);
     srunner_free(runner);

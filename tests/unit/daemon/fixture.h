@@ -44,6 +44,5 @@ bool agent_warns(const char *text); /* whether a warning in its status contains 
 TCase *agent_drain_tcase(void);
 TCase *agent_flood_tcase(void);
 TCase *agent_start_tcase(void);
-TCase *agent_defaults_tcase(void);
 
 #endif

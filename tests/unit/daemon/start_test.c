@@ -1,20 +1,13 @@
 /* Tests the glbpd program's startup and reloads. */
 #include <fcntl.h>
-#include <net/if.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <sys/mount.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "agent/config/config.h"
-#include "tests/support/skip.h"
 #include "tests/unit/daemon/fixture.h"
 
 /* The config is a FIFO, so glbpd blocks until the test writes to it. */
@@ -75,42 +68,6 @@ START_TEST(sigterm_during_startup_exits_cleanly)
 }
 END_TEST
 
-/* Enters private mount and network namespaces, where the default paths and ports are free. */
-static void enter_namespaces(void)
-{
-    static const char *const places[] = {"/etc", "/run", "/var/lib"};
-    struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP};
-    ck_assert_int_eq(unshare(CLONE_NEWNS | CLONE_NEWNET), 0);
-    ck_assert_int_eq(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), 0);
-    for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++)
-        ck_assert_int_eq(mount("none", places[i], "tmpfs", 0, NULL), 0);
-    int fd = socket(AF_INET, SOCK_DGRAM, 0);
-    ck_assert_int_eq(ioctl(fd, SIOCSIFFLAGS, &loopback), 0);
-    close(fd);
-}
-
-START_TEST(reload_finds_config_created_after_startup)
-{
-    static const char text[] = "{\"log\":{\"level\":\"warning\"}}";
-    enter_namespaces();
-    snprintf(agent_fixture.socket_path, sizeof(agent_fixture.socket_path),
-             "/run/glbpd/control.sock");
-    agent_fixture.pid = fork();
-    if (agent_fixture.pid == 0) {
-        execl(GLBPD, GLBPD, (char *)NULL);
-        _exit(127);
-    }
-    agent_await();
-    ck_assert_int_eq(mkdir("/etc/glbpd", 0755), 0);
-    FILE *file = fopen(GLBP_CONFIG_PATH, "w");
-    ck_assert(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
-    json_t *result = agent_request(json_pack("{ss}", "cmd", "reload"));
-    ck_assert_str_eq(json_string_value(json_object_get(result, "text")), "changed: log\n");
-    json_decref(result);
-    agent_stop(SIGTERM);
-}
-END_TEST
-
 static void reload_with(const char *text)
 {
     ck_assert_int_eq(kill(agent_fixture.pid, SIGHUP), 0);
@@ -126,7 +83,7 @@ START_TEST(failed_reload_warns_until_one_succeeds)
     give_config();
     agent_await();
     ck_assert(!agent_warns("reload failed"));
-    reload_with("{\"nod\":1}");
+    reload_with("{\"nod\":1,\"auth\":{\"keys\":[]}}");
     while (!agent_warns("the last reload failed, and a restart may fail too:"))
         usleep(10000);
     ck_assert(agent_warns("nod"));
@@ -167,13 +124,5 @@ TCase *agent_start_tcase(void)
     tcase_add_test(tcase, sigterm_during_startup_exits_cleanly);
     tcase_add_test(tcase, failed_reload_warns_until_one_succeeds);
     tcase_add_test(tcase, reload_reports_a_notice_that_is_not_utf8);
-    return tcase;
-}
-
-TCase *agent_defaults_tcase(void)
-{
-    TCase *tcase = tcase_create("defaults");
-    tcase_set_timeout(tcase, 60);
-    add_namespace_test(tcase, reload_finds_config_created_after_startup);
     return tcase;
 }

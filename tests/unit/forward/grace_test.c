@@ -24,7 +24,7 @@ START_TEST(v9_the_grace_period_grows_with_the_time_to_pass_again_from_7_to_20_s)
     char text[256];
     int len =
         snprintf(text, sizeof(text),
-                 "{\"node\": \"bff-1\", \"groups\": [{\"name\": \"web\", "
+                 "{\"node\": \"bff-1\", \"auth\": {\"keys\": []}, \"groups\": [{\"name\": \"web\", "
                  "\"url\": \"http://10.0.0.1:3000\", \"checks\": [{\"url\": \"/health\"%s}]}]}",
                  checks[_i].settings);
     struct glbp_config *config;
