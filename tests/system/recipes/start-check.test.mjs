@@ -116,6 +116,7 @@ describe('the checks of the API', SIDE_BY_SIDE, () => {
       assert.deepEqual([(await result).message, customer.timesApplied(id)], ['Network Error', 1]);
 
       await install(reader, addBelow(line, cured));
+      await runSetup(reader, https.setupLoop);
       assert.equal(await asOtherCaller(), 200);
       await assertDoctorQuiet(reader);
       await assertVerdict(reader, customer, []);
@@ -134,6 +135,7 @@ describe('the checks of the API', SIDE_BY_SIDE, () => {
     assert.deepEqual([(await result).status, customer.timesApplied(id)], [undefined, 0]);
 
     await install(reader, addBelow('location /api/ {', cors, merging));
+    await runSetup(reader, https.setupLoop);
     await assertDoctorQuiet(reader);
     await assertVerdict(reader, customer, []);
   });
