@@ -21,7 +21,8 @@ const urlsOf = (count) => Array.from({ length: count }, (_, index) => `https://b
 describe('glbpd-setup --client', SIDE_BY_SIDE, () => {
   clientTrial('sets the example up, so that the page can retry a POST that reached no BFF', {}, async ([host, other]) => {
     await useSite(host, siteFile().replace(SERVER_INCLUDE, '').replace(API_INCLUDE, ''));
-    await host.root.run(`sed -i -e 's|server_name.*|& ${SERVER_INCLUDE}|' -e 's|location /api/ {|& ${API_INCLUDE}|' /etc/nginx/conf.d/shop.conf`);
+    await host.root.run(`sed -i -e 's|server_name.*|& ${SERVER_INCLUDE}|' -e 's|location /api/ {|& ${API_INCLUDE}|' /etc/nginx/conf.d/shop.conf
+      sed -i 's/16384/20000/' /etc/nginx/nginx.conf`);
     await changesNothing(host, () => succeeds(host, { check: true }, /^The prerequisites are met\..*\n$/));
     const first = await succeeds(host, {}, /^This host is ready\. Run the same command on: bff-2\n$/m);
     const last = await attempt(other, commandOf(other, { hosts: null }).replace('--client', '--hosts bff-1 bff-2 --client'));
