@@ -5,7 +5,6 @@ builds=(release)
 packages=(chromium curl dbus-x11 libnss3-tools iproute2 openssl)
 php=8.4
 ! grep -q '^12' /etc/debian_version || php=8.2
-! wants cookies || packages+=(firefox-esr)
 servers=(nginx)
 ! wants fastcgi || servers+=("php$php-fpm")
 node_modules=(tests client client/example tests/system/setup)

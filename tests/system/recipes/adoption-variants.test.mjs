@@ -49,7 +49,7 @@ describe('a live site', SIDE_BY_SIDE, () => {
     const live = new LiveSite(reader, { edit: withNeighbours });
     await live.open();
     const control = await observe(live, 'shop.example.com');
-    assert.deepEqual([control.outside, control.inside, control.stream], ['403', '{"address":"10.0.0.2"}', 'first\nlast\n']);
+    assert.deepEqual(control, { outside: '403', inside: '{"address":"10.0.0.2"}', withoutHost: '{"host":"bff-1"}', stream: 'first\nlast\n' });
     await live.adopt();
     for (const name of ['shop.example.com', 'bff-1.shop.example.com']) assert.deepEqual(await observe(live, name), control, name);
   });
