@@ -76,7 +76,7 @@ describe('behind a service worker', () => {
     await world.browse(glbp, 10_000)
     world.hosts.set(HOSTS[1]!, { body: pool({ urls: HOSTS, version: 2, weights: [0, 0, 100] }), ms })
     await world.browse(glbp, 10_000)
-    expect(glbp.pick().url).toBe(HOSTS[2])
+    expect(glbp.gateways.map(({ weight }) => weight)).toEqual([0, 0, 100])
   })
 
   it.each([
