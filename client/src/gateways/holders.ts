@@ -84,7 +84,7 @@ export class Holders {
   }
 
   #memberAt(url: string | undefined): Member | undefined {
-    return this.#core.registry.list.find((member) => member.url === url)
+    return this.#core.registry.known.find((member) => member.url === url)
   }
 
   /** Only the browser's session is stored. */

@@ -36,7 +36,7 @@ export class Address {
   /** Whether it is a URL of neither the page's origin nor a known gateway. */
   get isUnknown(): boolean {
     const { env, registry } = this.#context
-    return this.#url !== undefined && isForeign(this.#url, registry.list, pageOrigin(env))
+    return this.#url !== undefined && isForeign(this.#url, registry.known, pageOrigin(env))
   }
 
   /**
@@ -56,14 +56,14 @@ export class Address {
   requireKnown(): void {
     const { registry, sync } = this.#context
     if (!this.isUnknown) return
-    const gateways = registry.list.map(({ url }) => url).join(', ') || `none is known, because ${sync.started ? 'no agent has responded' : 'the client is not started'}`
+    const gateways = registry.known.map(({ url }) => url).join(', ') || `none is known, because ${sync.started ? 'no agent has responded' : 'the client is not started'}`
     throw new TypeError(`glbp: ${withoutPath(this.given)} is a URL of neither the page's origin nor a gateway (${gateways}): give the path alone, or list its origin in the option gateways`)
   }
 
   /** The HTTP URL at this gateway. The path is taken at the first connection, because the URL of a gateway can have a path of its own. */
   at(member: Member): string {
     const { env, registry } = this.#context
-    this.#path ??= pathOf(this.#url ?? '', registry.list, pageOrigin(env))
+    this.#path ??= pathOf(this.#url ?? '', registry.known, pageOrigin(env))
     return joinUrl(member.url, this.#path)
   }
 
@@ -89,7 +89,7 @@ function resolve({ env, registry }: Core, target: string): string {
   const origin = pageOrigin(env)
   if (!target.startsWith('//')) return resolvePath(target, env.page?.window)
   const url = normalizeOrigin(target, origin)
-  return isForeign(url, registry.list, origin) ? target : url
+  return isForeign(url, registry.known, origin) ? target : url
 }
 
 function toHttp(url: string): string {

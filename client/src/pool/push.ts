@@ -144,7 +144,8 @@ export class Push {
     source.addEventListener('error', () => {
       this.open = false
       // The browser tries again by itself, but for 503, 204 and what is no stream: then it has closed for good.
-      if (source.readyState !== 2 && ++breaks < BREAKS) return
+      // It must not return to an agent of a pool in quarantine.
+      if (source.readyState !== 2 && ++breaks < BREAKS && this.#follower.mayAsk(agent)) return
       source.close()
       this.#failed(agent)
     })

@@ -1,0 +1,70 @@
+// The addresses of an old pool may belong to other machines by now, and a browser cannot tell one cluster's agent from another's.
+// So the client contacts none of them until an agent of the option `agents` has served a pool.
+
+/** A gateway's address is taken to be its own for this long after a pool has listed it. */
+export const OWNED_MS = 600_000
+const FAILED_POLLS = 3
+
+/** Polls that have failed in a row. */
+interface Outage {
+  polls: number
+  /** When the latest one failed, in Unix ms. */
+  at: number
+  /** Resolves when the first one can get no late response any more. */
+  readonly lateResponses: Promise<unknown>
+  /** The agents are down, and not merely slow. */
+  isCertain: boolean
+}
+
+/** Decides whether the pool in use is too old to be used. It reads the wall clock, because `Env.now` may stand still while a device sleeps. */
+export class Quarantine {
+  /** Whether agents of the options can confirm the pool. Without them, the quarantine would never end. */
+  isPossible = false
+  readonly #wall: () => number
+  #servedAt = Infinity
+  #outage: Outage | undefined
+
+  constructor(wall: () => number) {
+    this.#wall = wall
+  }
+
+  /** When an agent last served the pool, in Unix ms. */
+  get servedAt(): number {
+    return this.#servedAt
+  }
+
+  /** A returning user's request waits for the pool meanwhile, unless the options name a gateway for it. */
+  get isActive(): boolean {
+    return this.isPossible && this.#wall() - this.#servedAt > OWNED_MS && !this.#currentOutage?.isCertain
+  }
+
+  served(at = this.#wall()): void {
+    this.#servedAt = at
+    this.forgetFailures()
+  }
+
+  /** The failed polls say nothing about the agents, for example because the browser was offline. */
+  forgetFailures(): void {
+    this.#outage = undefined
+  }
+
+  /**
+   * While the agents are down, the old pool is the best that the client has.
+   * @param lateResponses resolves when all requests of this poll have ended.
+   * @returns whether this failure has ended the quarantine.
+   */
+  async pollFailed(lateResponses: Promise<unknown>): Promise<boolean> {
+    const outage = (this.#outage = this.#currentOutage ?? { polls: 0, at: 0, lateResponses, isCertain: false })
+    outage.at = this.#wall()
+    if (++outage.polls < FAILED_POLLS) return false
+    await outage.lateResponses
+    const wasActive = this.isActive
+    outage.isCertain = true
+    return wasActive && !this.isActive
+  }
+
+  /** Failures from before a long sleep do not count. */
+  get #currentOutage(): Outage | undefined {
+    return this.#outage && this.#wall() - this.#outage.at <= OWNED_MS ? this.#outage : undefined
+  }
+}
