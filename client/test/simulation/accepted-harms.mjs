@@ -1,4 +1,31 @@
 // What the client does worse than its last release, on purpose. A release empties this list. README.md has an example.
 
+/**
+ * A user returns after ten minutes to an app without `gateways`, and the timeout has no room for the request to the agent.
+ * @type {(harm: string, request: string) => import('./prices.mjs').AcceptedHarm}
+ */
+const afterWaitForPool = (harm, request) => ({
+  harm,
+  when: ({ setup, steps }) => !setup.staticList && steps.includes('wait 600000') && (setup.timeout ?? setup.axios?.timeout) < 10 * setup.roundTripMs,
+  story: { seed: 1, setup: { http: 2, roundTripMs: 300, timeout: 2000 }, steps: ['open A', 'wait 3000', 'close A', 'wait 600000', 'open A', request] },
+  source: 'client/src/pool/quarantine.ts',
+  reason: "A returning user's request waits for the pool meanwhile",
+  page: 'docs/client.md',
+  sentence: 'That wait counts towards a timeout',
+})
+
 /** @type {import('./prices.mjs').AcceptedHarm[]} */
-export const ACCEPTED_HARMS = []
+export const ACCEPTED_HARMS = [
+  {
+    harm: 'a write that can be retried takes much longer',
+    when: ({ request: { method, hasKey, from, to, attempts }, history }) =>
+      method === 'PUT' && !hasKey && attempts.length > 0 && history.any(['hang'], from, to, attempts[0].host),
+    story: { seed: 1, setup: {}, steps: ['open A', 'wait 1000', 'put A slow', 'hang used', 'wait 40000'] },
+    source: 'client/src/request/policy.ts',
+    reason: 'because the hung BFF could apply it after a newer one',
+    page: 'docs/client.md',
+    sentence: 'A PUT or DELETE waits in the same way',
+  },
+  afterWaitForPool('a POST fails at a running gateway', 'post A'),
+  afterWaitForPool('a write that can be retried fails at a running gateway', 'put A'),
+]

@@ -13,6 +13,7 @@ const BUGS = {
   lastResponse: { file: 'request/exchange.ts', right: 'this.#responded?.isUnsent', wrong: 'false' },
   crashHidden: { file: 'request/policy.ts', right: ' && !isUnsent)', wrong: ')' },
   stallAwaited: { file: 'request/policy.ts', right: 'stallMs: 75_000', wrong: 'stallMs: 15_000' },
+  staysAtHang: { file: 'request/policy.ts', right: "? 'idempotent' : 'unsafe'", wrong: "? 'repeatable' : 'unsafe'" },
   outcomeUnknown: { file: 'error.ts', right: 'details.outcomeUnknown ?? false', wrong: 'false' },
   calm: { file: 'request/policy.ts', right: 'poolWaitMs: 15_000', wrong: 'poolWaitMs: 15' },
   cookies: { file: 'request/credentials.ts', right: 'if (allowed) return', wrong: 'if (!allowed) return' },

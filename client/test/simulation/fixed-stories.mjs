@@ -26,6 +26,10 @@ export const FIXED_STORIES = {
       'get A cookies', 'wait 1700', 'restore g0', 'wait 3000', 'expect A g0',
     ],
   },
+  'a PUT waits for a BFF that hangs for 14 s': {
+    setup: { sharedSessions: true },
+    steps: ['open A', 'get A', 'wait 2000', 'hang used', 'put A', 'wait 14000'],
+  },
   'a dropped socket does not stay at a drained gateway': {
     setup: { hosts: 2 },
     steps: ['drain g1', 'open A', 'wait 9000', 'socket A', 'wait 6000', 'drop g0'],

@@ -88,6 +88,13 @@ export const TESTED_BUGS = {
   drainedQueue: { file: 'gateways/member.ts', right: ' && (this.entry.alive || this.isTakenOut)', wrong: '', tests: ['drained-probes', 'with a latency'] },
   drainedInUse: { file: 'gateways/schedule.ts', right: ' && ranking.hasWeight(best)', wrong: '', tests: ['drained-probes', 'another drained one'] },
   drainedOldPool: { file: 'gateways/schedule.ts', right: 'this.#core.trust.countsAsEvidence && ', wrong: '', tests: ['drained-probes', 'outdated pool'] },
+  retryAfterTimeout: { file: 'request/policy.ts', right: ' && fate.mayStillRun', wrong: ' && false', tests: ['retried-writes', 'not retried after 504'] },
+  retryRefused: { file: 'request/exchange.ts', right: 'this.#isMisleading(winner)', wrong: 'false', tests: ['retried-writes', 'rejects after'] },
+  retryOutOfRotation: { file: 'request/exchange.ts', right: 'return working ?', wrong: 'return false ?', tests: ['retried-writes', 'retried in rotation'] },
+  writeOutOfRotation: { file: 'request/routing.ts', right: ' || this.#awaitsRotation(member)', wrong: '', tests: ['retried-writes', 'follows a failure'] },
+  quarantineSlowAgent: { file: 'pool/quarantine.ts', right: 'await outage.lateResponses', wrong: '', tests: ['quarantine', 'takes 11000 ms'] },
+  quarantineSpares: { file: 'gateways/registry.ts', right: '!this.isWithheld(member) && ', wrong: '', tests: ['quarantine', 'fall back'] },
+  quarantineSession: { file: 'gateways/sessions.ts', right: 'registry.isWithheld(holder)', wrong: 'false', tests: ['quarantine', 'to staging'] },
   stopUnstarted: { file: 'client.ts', right: 'this.#starts = Math.max(', wrong: 'if (!this.#starts) return; this.#starts = Math.max(', tests: ['stop', 'ends the probes'] },
 }
 

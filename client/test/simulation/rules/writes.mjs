@@ -5,7 +5,8 @@ import { CALM_MS } from '../world.mjs'
 /** A write waits this long at a stalled BFF. */
 const STALL_MS = 75_000
 
-const keylessPosts = (history) => history.requests.filter(({ method, hasKey, attempts }) => method === 'POST' && !hasKey && attempts.length)
+const keylessWrites = (history) => history.requests.filter(({ method, hasKey, attempts }) => method !== 'GET' && !hasKey && attempts.length)
+const keylessPosts = (history) => keylessWrites(history).filter(({ method }) => method === 'POST')
 
 /** The fault that a request has met, if there has been no other lately. */
 function onlyFault(history, { from, to }) {
@@ -18,6 +19,15 @@ export function* appliedOnce(history) {
   for (const { name, attempts } of keylessPosts(history)) {
     const hosts = attempts.filter(({ isApplied }) => isApplied).map(({ host }) => host)
     if (hosts.length > 1) yield `${name} was applied by ${hosts.join(' and ')}`
+  }
+}
+
+/** No write without a key is retried while its BFF hangs. That BFF could apply it after a newer one. */
+export function* staysAtHang(history) {
+  for (const request of keylessWrites(history)) {
+    const [first, retry] = request.attempts
+    const fault = retry && onlyFault(history, request)
+    if (fault?.kind === 'hang' && fault.subject === first.host && fault.to > retry.from) yield `${request.name} was retried while ${first.host} hung`
   }
 }
 
@@ -45,10 +55,10 @@ export function* crashHidden(history) {
   }
 }
 
-/** A POST without a timeout waits for a stalled BFF whose host is alive. */
+/** A POST or PUT without a timeout waits for a stalled BFF whose host is alive. */
 export function* stallAwaited(history) {
   if (history.setup.timeout) return
-  for (const request of keylessPosts(history).filter(({ error }) => error)) {
+  for (const request of keylessWrites(history).filter(({ error }) => error)) {
     const waitedMs = request.to - request.attempts.at(-1).from
     if (onlyFault(history, request)?.kind === 'hang' && waitedMs < STALL_MS) yield `${request.name} gives up on a stalled BFF after ${waitedMs} ms`
   }
