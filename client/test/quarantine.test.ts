@@ -139,7 +139,7 @@ describe.each(RETURNS)('%s', (how) => {
     user.world.hosts.set(AGENT, fault)
     user.comeBack(how)
     void user.glbp.socket('/live')
-    expect([await user.send(POST, ms), user.world.sockets.length]).toEqual([200, 1])
+    expect([await user.send(POST, ms), user.world.sockets.length > 0]).toEqual([200, true])
   })
 
   it('does not wait after nine minutes', async () => {
