@@ -262,7 +262,8 @@ describe('when all fail at once', () => {
 })
 
 describe('the page', () => {
-  it('hidden asks nothing; shown again it asks at once and holds nothing against anybody', async () => {
+  // After ten minutes, the probes wait for the agent's response.
+  it.each([[540_000, 3], [600_000, 1]])('hidden asks nothing; shown again after %i ms it asks at once and holds nothing against anybody', async (ms, atOnce) => {
     const world = new World()
     const { page, show } = fakePage()
     world.page = page
@@ -273,10 +274,12 @@ describe('the page', () => {
     expect(alive()).toEqual([true, false, true])
     show('hidden')
     const before = world.calls.length
-    await world.pass(600_000)
+    await world.pass(ms)
     expect(world.calls.length).toBe(before)
     show('visible')
     expect(alive()).toEqual([true, true, true])
+    expect(world.calls.length).toBeGreaterThanOrEqual(before + atOnce)
+    await world.pass(10)
     expect(world.calls.length).toBeGreaterThanOrEqual(before + 3)
   })
   it('hidden leaves a gateway that has died, though its session was there', async () => {

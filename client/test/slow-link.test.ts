@@ -206,7 +206,7 @@ describe.each(MODES)('a late reply is still a reply, %s', (_, options) => {
     'an upload of %s does not keep an overloaded gateway healthy for long', async (_, body, limitMs) => {
       const { world, glbp, send } = await inUse({ rttMs: 20 }, options)
       world.hosts.set(glbp.pick().url, ({ path }) => (path === '/health' ? { ms: 9000 } : 'stall'))
-      const result = send('/api', { method: 'PUT', body })
+      const result = send('/api', { method: 'PUT', body, glbp: { retry: true } })
       expect(await timeUntil(world, () => result.gateway)).toBeLessThanOrEqual(limitMs)
     })
 

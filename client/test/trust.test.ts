@@ -23,11 +23,12 @@ const CURRENT: Answers = {
   mayMoveKeyedSession: true,
   mayRerouteWaitingRequest: true,
   mayAskAboutStall: true,
+  mayRuleOutHang: true,
   isChoiceProvisional: false,
   mayBeStored: true,
 }
-const OUTDATED: Answers = { ...CURRENT, countsAsEvidence: false, mayLackGateways: true, mayMoveBrowserSession: false }
-const UNCONFIRMED: Answers = { ...CURRENT, mayLackGateways: true, mayRerouteWaitingRequest: false, mayAskAboutStall: false }
+const OUTDATED: Answers = { ...CURRENT, countsAsEvidence: false, mayLackGateways: true, mayMoveBrowserSession: false, mayRuleOutHang: false }
+const UNCONFIRMED: Answers = { ...CURRENT, mayLackGateways: true, mayRerouteWaitingRequest: false, mayAskAboutStall: false, mayRuleOutHang: false }
 const UNCONFIRMED_AND_OLD: Answers = { ...UNCONFIRMED, countsAsEvidence: false, mayMoveBrowserSession: false }
 const STORED: Answers = { ...UNCONFIRMED_AND_OLD, mayMoveKeyedSession: false, isChoiceProvisional: true }
 
