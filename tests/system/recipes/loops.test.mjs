@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
 
 /** A loop that changes something on each host. A loop in one line, and one that only prints findings, must visit every host. */
-const LOOP = /^\(?for host in (?:bff-|\$\{?hosts).*; do\n(?: .*\n)+done\)?$/gm;
+const LOOP = /^(?:\(?for host in bff-|\(for host in \$).*; do\n(?: .*\n)+done\)?$/gm;
 const loops = readdirSync('docs', { recursive: true }).filter((name) => name.endsWith('.md')).flatMap((name) =>
   readPage(`docs/${name}`).codes('sh').flatMap((code) => code.match(LOOP) ?? []).filter((loop) => !loop.includes('|| echo')).map((loop) => ({ name, loop })));
 

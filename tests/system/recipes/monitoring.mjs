@@ -95,7 +95,7 @@ export async function followMonitoring(recipe, site, t) {
   // All certificates expire together. Each host says so once a day, and repeats a message that the chat has refused.
   for (const host of site.hosts) await serveCertificate(host, https.nginx, 10);
   await site.each(({ root }) => eventually(() => root.run('glbpctl doctor | grep "^this host.*expires"'), 90_000));
-  const expiresOn = ({ name }) => new RegExp(`^glbpd ${name}: .*${name}\\.example\\.com.* expires`);
+  const expiresOn = ({ name }) => new RegExp(`^glbpd ${name}: .*${name}\\.shop\\.example\\.com.* expires`);
   await install(bff1, replace(hook, 'application/json', 'text/plain'));
   assertReports(await runJobs(), expiresOn(bff2), expiresOn(bff3));
   await install(bff1, hook);
