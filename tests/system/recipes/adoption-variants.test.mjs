@@ -21,14 +21,14 @@ async function startUsers(users) {
   return tabs;
 }
 
-/** Adds another site as the default for port 443, and a location of the API that only the hosts' network may call. */
+/** Adds another site as the default for port 443, and a location of the API that only the hosts' network may call. nginx passes on no Host header. */
 function withNeighbours(file) {
   const [api] = /^ *location \/api\/ \{.*?\}\n/ms.exec(file);
   const internal = api.replace('/api/', '/api/internal/').replace('proxy_pass', 'if ($outside) { return 403; }\n$&');
   const certificate = file.match(/ssl_certificate.*/g).join('\n');
   return `geo $outside { default 1; 10.0.0.0/24 0; }
     server { listen 443 ssl http2 default_server; server_name blog.example.com; ${certificate}
-      return 200 'the blog'; }\n${file.replace(api, () => api + internal)}`;
+      return 200 'the blog'; }\n${replace(file, 'proxy_set_header Host $host;', '').replace(api, () => api + internal)}`;
 }
 
 /** What callers without the client get from bff-1 at that name. */
@@ -39,6 +39,7 @@ async function observe({ reader, site }, name) {
   return {
     outside: await reader.paste(curl('/api/internal/caller', "-o /dev/null -w '%{http_code}'")),
     inside: await site.hosts[1].root.run(curl('/api/internal/caller')),
+    api: await reader.paste(curl('/api/hello')),
     withoutHost: await reader.paste(curl('/api/hello', "--http1.0 --no-alpn -H 'Host:'")),
     stream: await reader.paste(`${curl('/api/stream', '-N')} | { read -r line && echo "$line" && touch ${ends} && cat; }`),
   };
@@ -49,7 +50,7 @@ describe('a live site', SIDE_BY_SIDE, () => {
     const live = new LiveSite(reader, { edit: withNeighbours });
     await live.open();
     const control = await observe(live, 'shop.example.com');
-    assert.deepEqual(control, { outside: '403', inside: '{"address":"10.0.0.2"}', withoutHost: '{"host":"bff-1"}', stream: 'first\nlast\n' });
+    assert.deepEqual(control, { outside: '403', inside: '{"address":"10.0.0.2"}', api: '{"host":"bff-1"}', withoutHost: 'the blog', stream: 'first\nlast\n' });
     await live.adopt();
     for (const name of ['shop.example.com', 'bff-1.shop.example.com']) assert.deepEqual(await observe(live, name), control, name);
   });
