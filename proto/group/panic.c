@@ -2,7 +2,10 @@
  * gateways that still pass could not carry all the traffic.
  *
  * The result is written into states and weights, so that agents, exports and clients follow it
- * without knowing the rule. */
+ * without knowing the rule.
+ *
+ * Without a threshold, the same reserve is the fallback of the exports while no gateway has weight
+ * (rule G22). */
 #include "proto/group/group.h"
 
 /* The weight that an unhealthy gateway would get in panic mode; 0 if it stays out. */
@@ -42,4 +45,20 @@ void glbp_panic_apply(struct glbp_group *group)
         gateway->state = GLBP_GATEWAY_SUSPECT;
         gateway->weight = weight;
     }
+}
+
+void glbp_panic_list_fallback(struct glbp_group *group)
+{
+    struct glbp_table *draft = &group->decision.draft;
+    for (size_t i = 0; i < draft->n; i++)
+        if (glbp_pool_alive(&draft->gateways[i]) && draft->gateways[i].weight > 0)
+            return;
+    for (size_t i = 0; i < draft->n; i++)
+        if (draft->gateways[i].state == GLBP_GATEWAY_DOWN)
+            draft->gateways[i].withheld_weight = reserve_weight(group, &draft->gateways[i]);
+}
+
+bool glbp_panic_needs_reserve(const struct glbp_group *group)
+{
+    return group->config.panic_threshold > 0 || (group->table.head.flags & GLBP_HEAD_DEGRADED) != 0;
 }

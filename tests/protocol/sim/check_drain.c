@@ -76,7 +76,7 @@ void sim_check_drains(struct sim_check *check, struct sim_host *avg, const struc
     }
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
-        if (gateway->withheld_weight == 0)
+        if (gateway->withheld_weight == 0 || gateway->state == GLBP_GATEWAY_DOWN)
             continue;
         if (!keeper)
             sim_fail(check->world, "G8: %s is healthy, but nobody gets traffic", gateway->node);

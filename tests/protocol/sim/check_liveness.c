@@ -116,7 +116,8 @@ void sim_check_truth(struct sim_check *check, const uint8_t *in)
             weight = status.report.panic_weight;
         }
         if (!gateway || gateway->state != is ||
-            gateway->weight + gateway->withheld_weight != weight)
+            gateway->weight + gateway->withheld_weight - glbp_pool_fallback_weight(gateway) !=
+                weight)
             sim_fail(world, "the pool says of %s: %s, weight %u; it is %s, weight %u",
                      world->hosts[i].label, gateway ? glbp_gateway_state_name(gateway->state) : "",
                      gateway ? gateway->weight : 0, glbp_gateway_state_name(is), weight);

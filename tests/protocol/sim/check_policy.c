@@ -1,5 +1,5 @@
-/* Invariants of panic mode (rule G16) and slow start (rule G17). That both end after the faults do
- * is checked by sim_check_truth(). */
+/* Invariants of panic mode (rule G16), the fallback (rule G22) and slow start (rule G17). That they
+ * end after the faults do is checked by sim_check_truth(). */
 #include "proto/group/pool.h"
 #include "tests/protocol/sim/check.h"
 
@@ -37,6 +37,20 @@ static void check_panic(struct sim_check *check, struct sim_host *avg,
                  avg->label, healthy, kept, left_out, avg->config.panic_threshold);
 }
 
+static void check_fallback(struct sim_check *check, struct sim_host *avg,
+                           const struct glbp_table *table)
+{
+    bool has_traffic = false;
+    for (size_t i = 0; i < table->n; i++)
+        has_traffic = has_traffic || glbp_pool_weight(table, &table->gateways[i]) > 0;
+    for (size_t i = 0; i < table->n; i++) {
+        const struct glbp_gateway *gateway = &table->gateways[i];
+        bool listed = glbp_pool_fallback_weight(gateway) > 0;
+        if (listed && (has_traffic || (gateway->reported_flags & GLBP_FLAG_DRAINING) != 0))
+            sim_fail(check->world, "G22: %s offers %s as a fallback", avg->label, gateway->node);
+    }
+}
+
 static bool is_ramp_right(const struct sim_host *avg, const struct glbp_gateway *gateway)
 {
     if (avg->config.slow_start_ms == 0)
@@ -55,6 +69,7 @@ void sim_check_policies(struct sim_check *check, struct sim_host *avg,
                         const struct glbp_table *table)
 {
     check_panic(check, avg, table);
+    check_fallback(check, avg, table);
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
         if (!is_ramp_right(avg, gateway))

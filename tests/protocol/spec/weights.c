@@ -1,7 +1,9 @@
-/* Weights under load (rule G12), in panic mode (rule G16) and during slow start (rule G17). */
+/* Weights under load (rule G12), in panic mode (rule G16), during slow start (rule G17), and while
+ * no gateway has any (rule G22). */
 #include <string.h>
 
 #include "fixture.h"
+#include "proto/group/pool.h"
 
 static void report(struct peer *peer, bool healthy)
 {
@@ -149,6 +151,78 @@ START_TEST(g16_a_drain_causes_no_panic)
     c.msg.report.flags |= GLBP_FLAG_DRAINING;
     send_hello(&c);
     ck_assert(!panics());
+}
+END_TEST
+
+static uint32_t fallback_of(const char *node)
+{
+    return glbp_pool_fallback_weight(glbp_pool_find(current_table(), node));
+}
+
+/* No threshold is set, and only the leader's gateway is healthy. */
+static void lead_before_outage(void)
+{
+    lead_with(&a, &b);
+    report(&a, false);
+    report(&b, false);
+}
+
+START_TEST(g22_running_gateways_are_the_fallback_while_none_has_weight)
+{
+    lead_before_outage();
+    ck_assert_uint_eq(fallback_of("a"), 0);
+    set_health(100, 0);
+    ck_assert_uint_eq(fallback_of("a"), 100);
+    ck_assert_uint_eq(fallback_of("m"), 100);
+    ck_assert_uint_eq(weight_of("a"), 0);
+    ck_assert(!panics());
+    report(&b, true);
+    ck_assert_uint_eq(fallback_of("a"), 0);
+}
+END_TEST
+
+START_TEST(g22_crashed_and_draining_gateways_are_no_fallback)
+{
+    lead_before_outage();
+    set_health(100, 0);
+    if (_i == 0) {
+        probe_result("a", GLBP_PROBE_REFUSED, 0);
+    } else {
+        a.msg.report.flags = GLBP_FLAG_DRAINING;
+        send_hello(&a);
+    }
+    ck_assert_uint_eq(fallback_of("a"), 0);
+    ck_assert_uint_eq(fallback_of("b"), 100);
+}
+END_TEST
+
+START_TEST(g22_a_healthy_gateway_that_drains_needs_no_fallback)
+{
+    lead_before_outage();
+    report(&b, true);
+    b.msg.report.flags |= GLBP_FLAG_DRAINING;
+    send_hello(&b);
+    set_health(100, 0);
+    ck_assert_uint_eq(weight_of("b"), 100);
+    ck_assert_uint_eq(fallback_of("a"), 0);
+}
+END_TEST
+
+START_TEST(g22_gateways_are_probed_every_hold_only_during_the_outage)
+{
+    lead_before_outage();
+    wait_with(2 * HOLD, &a, &b);
+    size_t before = fixture.probes;
+    wait_with(2 * HOLD, &a, &b);
+    ck_assert_uint_eq(fixture.probes, before);
+    set_health(100, 0);
+    wait_with(HOLD / 2, &a, &b);
+    ck_assert_uint_eq(fixture.probes, before + 3);
+    wait_with(HOLD, &a, &b);
+    ck_assert_uint_eq(fixture.probes, before + 6);
+    set_health(0, 0);
+    wait_with(2 * HOLD, &a, &b);
+    ck_assert_uint_eq(fixture.probes, before + 6);
 }
 END_TEST
 
@@ -337,6 +411,10 @@ TCase *weights_case(void)
     tcase_add_loop_test(tcase, g16_crashed_lost_and_draining_gateways_stay_out, 0, 3);
     tcase_add_test(tcase, g16_unhealthy_gateways_are_probed_at_once_and_every_hold);
     tcase_add_test(tcase, g16_a_drain_causes_no_panic);
+    tcase_add_test(tcase, g22_running_gateways_are_the_fallback_while_none_has_weight);
+    tcase_add_loop_test(tcase, g22_crashed_and_draining_gateways_are_no_fallback, 0, 2);
+    tcase_add_test(tcase, g22_a_healthy_gateway_that_drains_needs_no_fallback);
+    tcase_add_test(tcase, g22_gateways_are_probed_every_hold_only_during_the_outage);
     tcase_add_test(tcase, g16_only_a_failed_gateway_reports_how_it_fails);
     tcase_add_test(tcase, g16_a_hung_gateway_also_reports_an_unclear_failure);
     tcase_add_test(tcase, g16_the_greater_grace_of_the_checks_and_the_handover_applies);

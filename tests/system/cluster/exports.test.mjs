@@ -91,6 +91,41 @@ consumerTest('no export goes empty in panic mode', { patch(config) {
   }
 });
 
+consumerTest('while no gateway is in rotation, the exports keep those that still run', { n: 4, patch }, async (cluster, tools) => {
+  const [first, second, drained, crashed] = cluster.hosts;
+  await startNginx(tools);
+  drained.ctl('drain', 'web');
+  await crashed.bff.end();
+  await nginxLists(tools, ['bff-1', 'bff-2']);
+  for (const host of [drained, first, second]) await host.fault({ slow_ms: 3000 });
+  await until('all checks to fail', async () =>
+    (await first.json('/pool/web', 8080)).gateways.every(({ state, weight }) => state === 'down' && weight === 0));
+
+  for (const host of cluster.hosts) await expectExports(tools, host, listing(2));
+  await nginxLists(tools, ['bff-1', 'bff-2']);
+  assert.match(await tools.get('http://127.0.0.1:9102/api/who'), /bff-[12]/);
+  assert.match((await first.json('/next/web', 8080)).id, /bff-[12]/);
+  const replies = await Promise.all(cluster.hosts.map((host) => agentCheck(tools, first, host)));
+  assert.deepEqual(replies, ['up 100%\n', 'up 100%\n', 'down\n', 'down\n']);
+
+  await second.fault({ slow_ms: 0 });
+  await nginxLists(tools, ['bff-2']);
+});
+
+consumerTest('the exports list no gateway that has crashed, even if all have', { patch }, async (cluster, tools) => {
+  for (const host of cluster.hosts) await host.bff.end();
+  await expectExports(tools, cluster.hosts[0], listing(0));
+  assert.equal((await cluster.hosts[0].get('/next/web')).code, 503);
+});
+
+consumerTest('a single host is exported while its gateway is slow', { n: 1, patch }, async (cluster, tools) => {
+  const [host] = cluster.hosts;
+  await host.fault({ slow_ms: 3000 });
+  await until('the check to fail', async () => (await host.json('/pool/web', 8080)).gateways[0].state === 'down');
+  await expectExports(tools, host, listing(1));
+  assert.equal(await agentCheck(tools, host, host), 'up 100%\n');
+});
+
 consumerTest("HAProxy keeps an operator's maint and drain, and the state of a withheld server", { patch }, async (cluster, tools) => {
   const [first, second, third] = cluster.hosts;
   const reaches = ({ name }, state, weight) => until(`${name} to be ${state} with weight ${weight}`,
