@@ -56,6 +56,7 @@ static void collect_http(const struct glbp_agent *agent, struct glbp_facts *fact
     facts->refused[0] = http.values[GLBP_HTTP_REFUSED_FULL];
     facts->refused[1] = http.values[GLBP_HTTP_REFUSED_ADDRESS];
     facts->refused[2] = http.values[GLBP_HTTP_REFUSED_QUOTA];
+    facts->refused_exports = http.values[GLBP_HTTP_REFUSED_EXPORT];
 }
 
 void glbp_agent_facts(struct glbp_agent *agent, struct glbp_now now, struct glbp_facts *ret)

@@ -6,6 +6,11 @@
 #include "agent/diagnose/facts.h"
 #include "agent/diagnose/history.h"
 
+struct glbp_refusals {
+    uint64_t n;     /* clients rejected, as of the last diagnosis */
+    uint64_t at_ms; /* when that number last rose */
+};
+
 /* What a diagnosis remembers about the host for the next one. Zero it before use. */
 struct glbp_host_history {
     struct {
@@ -13,10 +18,8 @@ struct glbp_host_history {
         int64_t jump_ms;
         uint64_t jumped_ms;
     } clock;
-    struct {
-        uint64_t n;     /* clients rejected, as of the last diagnosis */
-        uint64_t at_ms; /* when that number last rose */
-    } limits[GLBP_HTTP_LIMITS];
+    struct glbp_refusals limits[GLBP_HTTP_LIMITS];
+    struct glbp_refusals exports;
 };
 
 struct glbp_diagnosis {

@@ -71,6 +71,8 @@ static enum glbp_exchange_step respond(struct glbp_http_exchange *exchange,
     if (!glbp_response_render(request, response, &exchange->output))
         return GLBP_EXCHANGE_CLOSE;
     context->counters[GLBP_HTTP_RESPONSES_2XX + response->status / 100 - 2]++;
+    if (response->refuses_export)
+        context->counters[GLBP_HTTP_REFUSED_EXPORT]++;
     exchange->responded = true;
     exchange->streaming = response->events && request->method != HTTP_HEAD;
     if (exchange->streaming)

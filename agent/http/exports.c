@@ -99,6 +99,54 @@ void glbp_export_serve(const struct glbp_http_request *request, size_t which, co
     }
 }
 
+/* ---- access ---- */
+
+enum access { ACCESS_PUBLIC, ACCESS_OFF, ACCESS_WOULD_REVEAL, ACCESS_NO_MEMORY };
+
+/* The pools decide, and not this agent's own URLs, because other hosts may have other kinds. */
+static enum access access_of(const struct glbp_snapshot *snapshot)
+{
+    if (snapshot->config->http.exports)
+        return ACCESS_PUBLIC;
+    if (snapshot->config->http.exports_given)
+        return ACCESS_OFF;
+    for (size_t i = 0; i < snapshot->groups_n; i++) {
+        struct glbp_export pool;
+        if (snapshot->groups[i].pool == NULL)
+            continue;
+        if (!glbp_pool_doc_export(snapshot->groups[i].pool, &pool))
+            return ACCESS_NO_MEMORY;
+        if (glbp_export_reveals_address(&pool))
+            return ACCESS_WOULD_REVEAL;
+    }
+    return ACCESS_PUBLIC;
+}
+
+/* False for a request that would fail anyway, such as a scanner's for any path under /v1/. */
+static bool is_from_consumer(const struct glbp_http_request *request, size_t which,
+                             const char *name)
+{
+    struct glbp_http_response trial = {.status = 0};
+    glbp_export_serve(request, which, name, &trial);
+    return trial.status != HTTP_STATUS_NOT_FOUND && trial.status != HTTP_STATUS_BAD_REQUEST;
+}
+
+bool glbp_export_admit(const struct glbp_http_request *request, size_t which, const char *name,
+                       struct glbp_http_response *ret)
+{
+    enum access access = access_of(request->snapshot);
+    if (access == ACCESS_PUBLIC || request->admin)
+        return access == ACCESS_PUBLIC;
+    if (access == ACCESS_NO_MEMORY)
+        glbp_response_error(ret, HTTP_STATUS_SERVICE_UNAVAILABLE, "out of memory");
+    else
+        glbp_response_error(ret, HTTP_STATUS_NOT_FOUND,
+                            "not found: this path is on http.admin_listen (default "
+                            "127.0.0.1:8081); set http.exports to true to serve it here too");
+    ret->refuses_export = access == ACCESS_WOULD_REVEAL && is_from_consumer(request, which, name);
+    return false;
+}
+
 /* ---- paths ---- */
 
 int glbp_export_find(const struct glbp_http_request *request, const char **ret_rest)

@@ -11,6 +11,11 @@ int glbp_export_find(const struct glbp_http_request *request, const char **ret_r
 void glbp_export_serve(const struct glbp_http_request *request, size_t which, const char *name,
                        struct glbp_http_response *ret);
 
+/* Whether the exports are public paths. If false, and the request came to the public address, sets
+ * *ret to its refusal. */
+bool glbp_export_admit(const struct glbp_http_request *request, size_t which, const char *name,
+                       struct glbp_http_response *ret);
+
 /* True if clients POST to this path. */
 bool glbp_export_takes_body(const char *path);
 

@@ -26,6 +26,7 @@ struct glbp_http_response {
     uint64_t wait_ms; /* a long poll: send this only if no update arrives in that time */
     struct glbp_feed_watch watch; /* the updates that a long poll or stream waits for */
     bool on_demand;               /* the body may be outdated; see snapshot/on_demand.h */
+    bool refuses_export;          /* and the operator has not decided that with http.exports */
 
     /* Headers. NULL or 0 omits one. */
     const char *type;

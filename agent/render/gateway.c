@@ -21,6 +21,8 @@ static bool parse_endpoint(const struct glbp_gateway *gateway, struct glbp_endpo
     *ret = (struct glbp_endpoint){.https = url.https, .addr = gateway->addr};
     memcpy(ret->host, host, len);
     ret->named = !glbp_addr_parse(host, len, &ret->addr);
+    ret->hides_agent = result != 0 || ret->named ||
+                       memcmp(ret->addr.ip, gateway->addr.ip, sizeof(ret->addr.ip)) != 0;
     ret->addr.port = url.port;
     return true;
 }
@@ -35,6 +37,14 @@ struct glbp_endpoint *glbp_endpoints_new(const struct glbp_table *table)
         }
     }
     return endpoints;
+}
+
+bool glbp_export_reveals_address(const struct glbp_export *pool)
+{
+    for (size_t i = 0; i < pool->table->n; i++)
+        if (pool->endpoints[i].hides_agent)
+            return true;
+    return false;
 }
 
 static void write_authority(const char *host, unsigned port, FILE *out)

@@ -10,6 +10,7 @@
 struct glbp_endpoint {
     bool https;
     bool named;               /* the host is a name, not an address */
+    bool hides_agent;         /* the host is not the address of the gateway's agent */
     char host[GLBP_URL_SIZE]; /* without brackets */
     struct glbp_addr addr;    /* the URL's address, or the agent's if `named`; the URL's port */
 };
@@ -22,6 +23,9 @@ struct glbp_export {
 
 /* The endpoints of all gateways, on the heap. NULL: out of memory. */
 struct glbp_endpoint *glbp_endpoints_new(const struct glbp_table *table);
+
+/* True if an export has an address that the pool itself does not show. */
+bool glbp_export_reveals_address(const struct glbp_export *pool);
 
 /* Write "HOST:PORT" and "ADDRESS:PORT", with an IPv6 address in brackets. */
 void glbp_format_host_port(const struct glbp_endpoint *endpoint, FILE *out);

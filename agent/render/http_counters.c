@@ -28,6 +28,9 @@ const struct glbp_http_counter_names glbp_http_counter_names[GLBP_HTTP_COUNTERS]
                                    "counter", "Requests rejected as malformed or too large."},
     [GLBP_HTTP_REFUSED_HELLO] = {"refused_hello", "glbp_http_refused_hello_total", "", "counter",
                                  "TLS handshakes rejected because the ClientHello is too large."},
+    [GLBP_HTTP_REFUSED_EXPORT] =
+        {"refused_export", "glbp_http_refused_export_total", "", "counter",
+         "Requests for an export rejected because http.exports is not set."},
     [GLBP_HTTP_EXPIRED] = {"expired", "glbp_http_expired_total", "", "counter",
                            "HTTP connections closed by a timeout or by eviction."},
     [GLBP_HTTP_EVICTED] = {"evicted", "glbp_http_evicted_total", "", "counter",

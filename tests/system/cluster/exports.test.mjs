@@ -126,6 +126,24 @@ consumerTest('a single host is exported while its gateway is slow', { n: 1, patc
   assert.equal(await agentCheck(tools, host, host), 'up 100%\n');
 });
 
+consumerTest("the public port hides the hosts' addresses if the pool does, and reports a refused consumer", { patch(config) {
+  if (config.node === 'bff-3') config.groups[0].url = 'http://bff-3.shop.example.com:3000';
+  config.expand_env = true;
+  config.http.exports = '${?GLBP_EXPORTS}'; // as in the image, where the variable is not set
+} }, async (cluster) => {
+  const [host, , named] = cluster.hosts;
+  const paths = ['/pool/web', '/next/web', '/ready', '/nginx/web', '/nginx/web?addresses', '/prometheus/web', '/v1/catalog/nodes',
+    '/v1/health/service/web'];
+  for (const path of paths) assert.ok(!(await host.get(path)).body.includes(`${ip4(named.i)}:3000`), path);
+  assert.equal((await host.get('/v1/catalog/nodes')).code, 404);
+  assert.ok((await host.get('/nginx/web?addresses', { port: 8081 })).body.includes(ip4(named.i)));
+
+  host.config.http.exports = true;
+  host.writeConfig();
+  host.ctl('reload');
+  assert.ok((await host.get('/nginx/web?addresses')).body.includes(ip4(named.i)));
+});
+
 consumerTest("HAProxy keeps an operator's maint and drain, and the state of a withheld server", { patch }, async (cluster, tools) => {
   const [first, second, third] = cluster.hosts;
   const reaches = ({ name }, state, weight) => until(`${name} to be ${state} with weight ${weight}`,
@@ -160,6 +178,7 @@ consumerTest("HAProxy keeps an operator's maint and drain, and the state of a wi
 
 consumerTest('nginx proxies to HTTPS gateways whose names it cannot resolve', { patch(config) {
   config.groups[0].url = `https://${config.node}.test:3443`;
+  config.http.exports = true;
 } }, async (cluster, tools) => {
   const certificates = cluster.hosts.map(({ i, name }) => {
     // The third certificate is trusted, but for another host.

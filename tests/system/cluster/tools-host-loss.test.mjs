@@ -84,8 +84,8 @@ const OPTIONAL = {
     await loseThenDrain(cluster, lost, { traefik: () => tools.get('http://127.0.0.1/api/who?[1-9]') },
       // Concurrent requests share one round robin, so a retry can go to the lost host again.
       async () => assert.equal(await tools.burst(80, 300), '200 '.repeat(300)));
-    for (const host of cluster.hosts) await host.fault({ status: 503 });
-    await until('404 while no gateway is healthy', async () => await tools.load(80, 1) === '404 ', 30000);
+    for (const host of cluster.hosts) await host.bff.end();
+    await until('404 while no gateway is running', async () => await tools.load(80, 1) === '404 ', 30000);
   },
   async consul(cluster, tools, lost) {
     await startAgentProxy(tools);

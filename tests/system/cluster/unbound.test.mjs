@@ -18,8 +18,8 @@ consumerTest('unbound resolves a mixed pool; it and dnsmasq skip an agent that w
 
   cluster.net.partition([[1], [2, 3]], 'all');
   await cluster.hosts[0].fault({ status: 503 });
-  await until('the partition', async () => (await cluster.hosts[0].get('/nginx/web')).code === 503
-    && (await Promise.all(cluster.hosts.slice(1).map((host) => host.get('/nginx/web'))))
+  await until('the partition', async () => (await cluster.hosts[0].get('/nginx/web', { port: 8081 })).code === 503
+    && (await Promise.all(cluster.hosts.slice(1).map((host) => host.get('/nginx/web', { port: 8081 }))))
       .every(({ body }) => body.includes('bff-1: down')));
   for (let i = 0; i < 15; i++) // distinct names, so that none is cached
     assert.deepEqual(await dig(`_s${i}._tcp.web.glbp`, 'SRV'), services(2, 3));

@@ -63,7 +63,7 @@ async function stopLeader(reader, step) {
 async function addHttps(reader, https, sources) {
   const { site } = reader;
   const exported = '/nginx/web?addresses';
-  assert.match(await reader.paste(`curl -sSi 'http://10.0.0.1:8080${exported}'`), /^HTTP\S+ 404 /, 'the plain setup hides the exports');
+  assert.match(await reader.paste(`curl -sSi 'http://10.0.0.1:8080${exported}'`), /^HTTP\S+ 200 /, "the plain setup's pool has the same addresses");
 
   await addProxy(reader, https, 'nginx');
 
