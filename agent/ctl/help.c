@@ -119,7 +119,7 @@ static const struct form forms[] = {
                 "It trusts the system's CAs, and those in the setting ca of this host's checks.\n"
                 "Exits with 1 if it finds a problem. A line that begins with \"note:\" is none.\n",
      .example = "  glbpctl doctor\n"
-                "  glbpctl doctor https://bff-1.example.com/pool/web --origin "
+                "  glbpctl doctor https://bff-1.shop.example.com/pool/web --origin "
                 "https://shop.example.com\n"},
     {.usage = "check-config FILE",
      .guesses = {"validate", "check"},

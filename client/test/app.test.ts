@@ -26,7 +26,7 @@ it.each([[200, '/'], [503, '/'], [401, '/login']])('the README\'s app has one cl
   history.replaceState(null, '', '/')
   const world = new World()
   vi.useRealTimers()
-  const origins = ['https://bff-1.example.com', 'https://bff-2.example.com', 'https://bff-3.example.com']
+  const origins = ['https://bff-1.shop.example.com', 'https://bff-2.shop.example.com', 'https://bff-3.shop.example.com']
   const served = pool({ urls: origins, weights: [100, 100, 100] })
   for (const origin of origins) world.hosts.set(origin, ({ path }) =>
     path === '/pool/web' ? { body: served } : path === '/api/me' ? { status: me } : { body: ['1', '2'] })

@@ -1,6 +1,4 @@
 // Runs what README and recipes show: each block that begins with a file's name.
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import type { AxiosInstance } from 'axios'
 import { Window } from 'happy-dom'
 import { afterEach, describe, expect, it, vi } from 'vitest'
@@ -12,14 +10,14 @@ import { readme } from './readme.js'
 import { cluster, fakePage, pool, World } from './world.js'
 
 const { load, same } = readme()
-const HOSTS = ['https://bff-1.example.com', 'https://bff-2.example.com', 'https://bff-3.example.com']
+const HOSTS = ['https://bff-1.shop.example.com', 'https://bff-2.shop.example.com', 'https://bff-3.shop.example.com']
 
 /** Hosts of the README's names on a page of theirs. */
 function setUp() {
   const world = new World()
   const served = pool({ weights: [100, 100, 100], urls: HOSTS })
   for (const host of HOSTS) world.hosts.set(host, ({ path }) => ({ body: path === '/pool/web' ? served : host }))
-  const window = Object.assign(new EventTarget(), { location: { origin: 'https://bff-1.example.com', protocol: 'https:' } })
+  const window = Object.assign(new EventTarget(), { location: { origin: 'https://bff-1.shop.example.com', protocol: 'https:' } })
   vi.stubGlobal('window', window)
   vi.stubGlobal('document', Object.assign(new EventTarget(), { visibilityState: 'visible' }))
   const send = world.env().fetch!
@@ -75,28 +73,12 @@ describe('the recipes\'', () => {
     expect(login).toHaveBeenCalledTimes(1)
     glbp.stop()
   })
-  it('CORS lets its pages in, and nobody else', async () => {
-    vi.useRealTimers()
-    const { cors } = await load<{ cors: (request: unknown, response: unknown) => boolean }>('cors.ts')
-    const server = createServer((request, response) => void (cors(request, response) || response.end('answer')))
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-    const ask = async (method: string, origin: string) => {
-      const answer = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/api`, { method, headers: { Origin: origin } })
-      return [answer.status, answer.headers.get('Access-Control-Allow-Origin'), answer.headers.get('Access-Control-Max-Age')]
-    }
-    expect(await ask('OPTIONS', 'https://shop.example.com')).toEqual([204, 'https://shop.example.com', '7200'])
-    expect(await ask('GET', 'https://shop.example.com')).toEqual([200, 'https://shop.example.com', null])
-    const { headers } = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/api`, { headers: { Origin: 'https://shop.example.com' } })
-    expect(headers.get('Access-Control-Expose-Headers')).toBe('Content-Disposition, Retry-After')
-    expect(await ask('OPTIONS', 'https://evil.example.com')).toEqual([200, null, null])
-    await new Promise((resolve) => server.close(resolve))
-  })
   it('page loads the new assets with its next route, once its version is gone', async () => {
     const { world, served } = setUp()
     const versions = (...names: string[]) => names.forEach((version, k) => (served.gateways[k]!.labels = { site: 'fra', version }))
     versions('1', '1', '1')
     const assign = vi.fn()
-    vi.stubGlobal('location', { origin: 'https://bff-1.example.com', assign })
+    vi.stubGlobal('location', { origin: 'https://bff-1.shop.example.com', assign })
     const { glbp, reloadIfOutdated } = await load<{ glbp: Glbp; reloadIfOutdated: (to: { fullPath: string }) => boolean }>('canary.ts')
     glbp.start()
     await vi.dynamicImportSettled()
@@ -112,8 +94,8 @@ describe('the recipes\'', () => {
   it('settings come from the server of the page', async () => {
     const { world } = setUp()
     const { fromServer } = await load<{ fromServer: () => Promise<Glbp> }>('settings.ts')
-    vi.stubGlobal('fetch', async () => new Response('{"gateways": ["https://bff-2.example.com"]}'))
-    expect((await settle(world, fromServer())).pick().url).toBe('https://bff-2.example.com')
+    vi.stubGlobal('fetch', async () => new Response('{"gateways": ["https://bff-2.shop.example.com"]}'))
+    expect((await settle(world, fromServer())).pick().url).toBe('https://bff-2.shop.example.com')
   })
   it('server hands its pool to the page, which begins with what was rendered', async () => {
     const { world, served, window } = setUp()
@@ -123,7 +105,7 @@ describe('the recipes\'', () => {
     await world.pass(1000)
     vi.stubGlobal('window', undefined)
     const html = await renderToString(createSSRApp(List).use(createGlbpPlugin(server.glbp)))
-    expect(html).toContain('https://bff-2.example.com 100')
+    expect(html).toContain('https://bff-2.shop.example.com 100')
     server.glbp.stop()
     vi.stubGlobal('window', window)
     new Function('window', server.script().replace(/<\/?script>/g, ''))(window)
@@ -148,7 +130,7 @@ describe('the recipes\'', () => {
     const { world } = setUp()
     const { glbp } = await load<{ glbp: Glbp }>('domain.ts')
     await settle(world, glbp.fetch('/api'))
-    expect(world.calls).toMatchObject([{ origin: 'https://bff-1.example.com', path: expect.stringMatching(/^\/bff-[123]\/api$/) as string }])
+    expect(world.calls).toMatchObject([{ origin: 'https://bff-1.shop.example.com', path: expect.stringMatching(/^\/bff-[123]\/api$/) as string }])
   })
   it('fake answers without a network', async () => {
     const { world } = setUp()

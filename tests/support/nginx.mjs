@@ -34,7 +34,7 @@ export function writeNginxFiles(dir, edit = (text) => text) {
 
 /** Replaces the manual's names, also in patterns, with those that browser/isolate provides for the site `id`. */
 export const withSiteNames = (text, id) => text.replaceAll('.shop.example.com', '.example.com').replaceAll('shop.example.com', `www-${id}.shop.test`)
-  .replaceAll('.example.com', `-${id}.shop.test`).replaceAll('\\.example\\.com', `-${id}\\.shop\\.test`);
+  .replaceAll('.example.com', `-${id}.shop.test`).replaceAll(/(\\\.shop)?\\\.example\\\.com/g, `-${id}\\.shop\\.test`);
 
 /**
  * Gives a `server` block of the manual the paths of another certificate.

@@ -71,9 +71,9 @@ clusterTest("the nginx files publish the pool at the hosts' names, and leave oth
     const body = (name, path) => get(host, `http://127.0.0.1:${NGINX_PORT}${path}`, { headers: [`Host: ${name}.example.com`] });
     await withNginx(host, `server_name shop.example.com; include glbpd-server.conf; location / { return 200 '{"app"}'; }`, () => {
       for (const path of ['/pool', '/pool/web?wait=1s', '/events/web']) {
-        assert.match(body('bff-1', path), /"gateways"/, path);
+        assert.match(body('bff-1.shop', path), /"gateways"/, path);
         assert.match(body('shop', path), /"app"/, path);
       }
-      for (const path of ['/pools', '/pool/7', '/events', '/events/7']) assert.match(body('bff-1', path), /"app"/, path);
+      for (const path of ['/pools', '/pool/7', '/events', '/events/7']) assert.match(body('bff-1.shop', path), /"app"/, path);
     }, 'include glbpd.conf;');
   });

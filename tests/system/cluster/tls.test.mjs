@@ -11,7 +11,7 @@ import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
 
-const NAME = 'bff-1.example.com';
+const NAME = 'bff-1.shop.example.com';
 const AGENT = `https://${NAME}:8080`;
 const LOOK_MS = 5000; // the agent looks at the files so often
 
@@ -236,8 +236,8 @@ clusterTest('a certificate for another name raises a warning', options, async (c
     assert.equal(host.ctl('reload').status, 0);
     return JSON.parse(host.ctl('status', '--json').stdout).warnings.join('\n'); // /status may be a cached copy
   };
-  assert.match(install('mail.example.com', { url: AGENT }), /does not cover bff-1\.example\.com/);
-  assert.doesNotMatch(install('*.example.com', {}), /http\.tls/);
-  assert.match(install('mail.example.com', { url: undefined, hosts: [NAME, 'admin'] }), /covers neither bff-1\.example\.com/);
+  assert.match(install('mail.example.com', { url: AGENT }), /does not cover bff-1\.shop\.example\.com/);
+  assert.doesNotMatch(install('*.shop.example.com', {}), /http\.tls/);
+  assert.match(install('mail.example.com', { url: undefined, hosts: [NAME, 'admin'] }), /covers neither bff-1\.shop\.example\.com/);
   assert.doesNotMatch(install(NAME, {}), /http\.tls/);
 });

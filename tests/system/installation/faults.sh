@@ -18,7 +18,7 @@ on_all() {
 fault_dns_outage() {
     kill "$name_server" && wait "$name_server"
     sleep 3
-    ! on 1 getent hosts bff-2.example.com && { ! has_glbpd || on_all systemctl restart glbpd; } && sleep 3 &&
+    ! on 1 getent hosts bff-2.shop.example.com && { ! has_glbpd || on_all systemctl restart glbpd; } && sleep 3 &&
         await 30 is_whole
     local status=$?
     start_name_server
@@ -26,7 +26,7 @@ fault_dns_outage() {
 }
 
 serves_new_certificate() {
-    openssl s_client -connect "bff-$1.example.com:443" </dev/null 2>/dev/null |
+    openssl s_client -connect "bff-$1.shop.example.com:443" </dev/null 2>/dev/null |
         grep -qF "$(openssl x509 -in "$dir/shop.pem" | tail -n 3 | head -n 1)"
 }
 fault_certificate_renewal() {

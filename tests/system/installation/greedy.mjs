@@ -8,7 +8,7 @@ const options = { agent: false, localAddress: '10.0.0.253', secureContext: creat
 const outcomes = {};
 
 const open = () => new Promise((resolve) => {
-  get('https://bff-1.example.com/events/web', options, (response) => resolve(response.resume().statusCode))
+  get('https://bff-1.shop.example.com/events/web', options, (response) => resolve(response.resume().statusCode))
     .on('error', (error) => resolve(error.code));
 });
 

@@ -19,7 +19,7 @@ write_host_files() {
     tr -d - </proc/sys/kernel/random/uuid >etc/machine-id
     echo "bff-$1" >etc/hostname
     echo '127.0.0.1 localhost' >etc/hosts
-    printf 'search example.com\nnameserver 10.0.0.254\n' >etc/resolv.conf
+    printf 'search shop.example.com\nnameserver 10.0.0.254\n' >etc/resolv.conf
     sed -i 's/^hosts:.*/hosts: files dns myhostname/' etc/nsswitch.conf
     cat "$dir/ca.crt" >>etc/ssl/certs/ca-certificates.crt
     chroot . useradd --create-home deploy && echo 'deploy ALL=(ALL) NOPASSWD: ALL' >etc/sudoers.d/deploy
@@ -46,7 +46,7 @@ END
     cat >etc/nginx/conf.d/shop.conf <<END
 server {
     listen 443 ssl http2;
-    server_name shop.example.com$(has_glbpd || echo " bff-$1.example.com");
+    server_name shop.example.com$(has_glbpd || echo " bff-$1.shop.example.com");
     ssl_certificate /etc/ssl/site.pem;
     ssl_certificate_key /etc/ssl/site.key;
     location / { root /srv/shop; try_files \$uri /index.html; }
@@ -93,7 +93,7 @@ power_off() {
 # Writes a new key and certificate to shop.pem.
 issue_certificate() {
     openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -CA "$dir/ca.crt" -CAkey "$dir/ca.key" \
-        -subj /CN=shop -addext 'subjectAltName=DNS:*.example.com' -addext basicConstraints=CA:false \
+        -subj /CN=shop -addext 'subjectAltName=DNS:shop.example.com,DNS:*.shop.example.com' -addext basicConstraints=CA:false \
         -keyout - -out - >"$dir/shop.pem" 2>/dev/null
 }
 
@@ -121,7 +121,7 @@ await_boot() {
 start_site() {
     local host
     printf '%s\n' '127.0.0.1 localhost' '10.0.0.101 shop.example.com' >"$dir/hosts"
-    printf '10.0.0.%s bff-%s.example.com\n' 1 1 2 2 3 3 >>"$dir/hosts"
+    printf '10.0.0.%s bff-%s.shop.example.com\n' 1 1 2 2 3 3 >>"$dir/hosts"
     mount --bind "$dir/hosts" /etc/hosts && mount -t tmpfs tmpfs /run &&
         umount -l /sys/fs/cgroup && mount -t cgroup2 cgroup2 /sys/fs/cgroup || return 1
     printf '%s\n' 'link set lo up' 'link add br0 address 02:00:00:00:00:fe up type bridge' \

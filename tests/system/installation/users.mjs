@@ -46,9 +46,9 @@ async function makeUser(mode, i) {
     return (_, signal) => post(signal);
   }
   if (mode === 'direct')
-    return (path, signal) => send(`https://bff-${i}.example.com${path}`, signal, { headers: { Host: 'shop.example.com' } });
+    return (path, signal) => send(`https://bff-${i}.shop.example.com${path}`, signal, { headers: { Host: 'shop.example.com' } });
   if (mode !== 'client') {
-    const host = mode === 'plain' ? `bff-${i}` : 'shop';
+    const host = mode === 'plain' ? `bff-${i}.shop` : 'shop';
     return (path, signal) => send(`https://${host}.example.com${path}`, signal);
   }
   const { glbp } = await import(`${app}?user=${i}`);

@@ -17,8 +17,6 @@ const ORIGIN = 'https://shop.example.com';
 const SITE_FILE = '/etc/nginx/conf.d/shop.conf';
 const SHIPPED = readdirSync('deploy/install/nginx').map((name) => `'${resolve('deploy/install/nginx', name)}'`);
 
-/** The hosts have the names of docs/modes/setup-client.md. */
-const [bffConf, config, fiveLines] = [BFF_BY_HAND, AGENT_FILE, FIVE_LINES].map((file) => file.replaceAll('.shop.example.com', '.example.com'));
 const clientPage = readPage('docs/modes/setup-client.md');
 const [firstStep, differences] = [/^1\. /, 'After the HTTPS setup'].map((title) => clientPage.section(title));
 
@@ -30,8 +28,8 @@ const BFF = `http.createServer((request, response) => request.resume().on('end',
 
 const CERTIFICATE = ['/etc/ssl/shop/cert.pem', '/etc/ssl/shop/key.pem'];
 const CERTIFY_ALL_NAMES = `install -d /etc/ssl/shop; cd /etc/ssl/shop
-  openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -days 90 -subj /CN=example.com -addext 'subjectAltName=DNS:*.example.com' \
-    -CA /run/logs/ca.crt -CAkey /run/logs/ca.key -keyout key.pem -out cert.pem`;
+  openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -days 90 -subj /CN=shop.example.com \
+    -addext 'subjectAltName=DNS:shop.example.com,DNS:*.shop.example.com' -CA /run/logs/ca.crt -CAkey /run/logs/ca.key -keyout key.pem -out cert.pem`;
 
 /** Leaves what docs/https.md leaves, beside a block that serves only the page. */
 async function buildStartSite(host) {
@@ -40,9 +38,9 @@ async function buildStartSite(host) {
   host.bff = host.root.start('bff', 'echo $$ >/run/bff.pid; exec node -e "$(cat /run/bff.js)"');
   await host.root.run(`${CERTIFY_ALL_NAMES}; sed -i '/location .api/d' ${SITE_FILE}; cp ${SHIPPED.join(' ')} /opt/glbpd/share/doc/glbpd/examples/nginx`);
   await host.root.run(`cp '${resolve('deploy/install/nginx/glbpd-errors.conf')}' /etc/nginx`);
-  await host.root.save(withCertificate(bffConf, ...CERTIFICATE), '/etc/nginx/conf.d/bff.conf');
+  await host.root.save(withCertificate(BFF_BY_HAND, ...CERTIFICATE), '/etc/nginx/conf.d/bff.conf');
   await host.install();
-  await host.root.save(config, '/etc/glbpd/gateway.json');
+  await host.root.save(AGENT_FILE, '/etc/glbpd/gateway.json');
 }
 
 async function startAgents(site) {
@@ -55,7 +53,7 @@ async function startAgents(site) {
 function siteBlock() {
   // The site has a virtual address, so the section tells it not to copy the read timeout.
   const directives = differences.spans.filter((name) => /^\w+_\w+$/.test(name) && name !== 'proxy_read_timeout');
-  const copied = directives.flatMap((name) => bffConf.match(new RegExp(`^ *${name} .*\n`, 'm')) ?? []);
+  const copied = directives.flatMap((name) => BFF_BY_HAND.match(new RegExp(`^ *${name} .*\n`, 'm')) ?? []);
   return withCertificate(firstStep.code({ containing: SITE_FILE }), ...CERTIFICATE)
     .replace('listen 443', 'listen 80; $&')
     .replace('location /api/ {\n', `$&${copied.join('')}proxy_set_header X-Forwarded-Host $glbpd_host;\n`);
@@ -70,7 +68,7 @@ function siteBlock() {
  * @returns {Promise<string>}
  */
 async function request(site, number, path, options = '') {
-  const url = `https://bff-${number}.example.com${path}`;
+  const url = `https://bff-${number}.shop.example.com${path}`;
   return (await paste(site, `curl -sSi -m 20 --path-as-is -H 'Origin: ${ORIGIN}' --connect-to ::10.0.0.${number}: ${options} '${url}'`)).output;
 }
 
@@ -85,7 +83,7 @@ function assertReadable(response, body, version = '2') {
 async function usePage(site, version = '2') {
   const options = `--http${version} -H Expect:`;
   for (const { number } of site.hosts) {
-    assertReadable(await request(site, number, '/pool/web', options), /"url": ?"https:\/\/bff-2\.example\.com"/, version);
+    assertReadable(await request(site, number, '/pool/web', options), /"url": ?"https:\/\/bff-2\.shop\.example\.com"/, version);
     assertReadable(await request(site, number, '/api/orders', `${options} --data-binary @${site.dir}/upload`), /\nhttps 10\.9\.0\.1$/, version);
   }
 }
@@ -116,7 +114,7 @@ async function followClientPage(site) {
   for (const loop of firstStep.codes('sh')) await pasteAndSucceed(site, loop);
   for (const { root } of site.hosts) {
     await root.save(siteBlock());
-    assert.match(await root.run(`nginx -t; ${RELOAD}`), /conflicting server name "bff-1\.example\.com"/); // the handover may reload at any time
+    assert.match(await root.run(`nginx -t; ${RELOAD}`), /conflicting server name "bff-1\.shop\.example\.com"/); // the handover may reload at any time
     await root.run(differences.spans.find((span) => span.startsWith('sudo rm ')));
     await root.run(`cat ${site.share('last-line', firstStep.code({ containing: 'worker_shutdown_timeout' }))} >>/etc/nginx/nginx.conf`);
     assert.doesNotMatch(await root.run(`nginx -t; ${RELOAD}`), /warn/);
@@ -146,7 +144,7 @@ trial('the site of docs/https.md gets the address and the nginx files, and loses
   assert.match(await request(site, 1, '/api/orders', '-X POST'), /^glbp-unsent: POST \/api\/orders\r$/m);
 });
 
-const OWN_BLOCK = withCertificate(bffConf, ...CERTIFICATE).replace('listen 443', 'server_name shop.example.com; listen 80; $&')
+const OWN_BLOCK = withCertificate(BFF_BY_HAND, ...CERTIFICATE).replace('listen 443', 'server_name shop.example.com; listen 80; $&')
   .replace('location / {', "location / { default_type text/html; return 200 '<!doctype html><title>shop</title>'; } location /api/ {");
 
 async function buildInOwnBlock(host) {
@@ -162,9 +160,9 @@ trial("a site with glbpd's five lines in its own block must delete them, and los
     await followSetupPage(site);
     for (const loop of firstStep.codes('sh')) await pasteAndSucceed(site, loop);
     for (const { root } of hosts) {
-      await root.save(OWN_BLOCK.replace(fiveLines, `${include}$&`), SITE_FILE);
+      await root.save(OWN_BLOCK.replace(FIVE_LINES, `${include}$&`), SITE_FILE);
       assert.match((await root.attempt('nginx -t')).output, /duplicate location/);
-      await root.save(OWN_BLOCK.replace(fiveLines, include).replace(API_LINE, ''), SITE_FILE);
+      await root.save(OWN_BLOCK.replace(FIVE_LINES, include).replace(API_LINE, ''), SITE_FILE);
       assert.doesNotMatch(await root.run(`nginx -t; ${RELOAD}`), /warn/);
     }
   });
@@ -182,7 +180,7 @@ const PROXY_MISTAKES = [
 
 trial("doctor's remedies for the pool's route keep the site working", { before: buildStartSite }, async ([host], site) => {
   const edit = (script) => host.root.run(`sed -i '${script}' /etc/nginx/conf.d/bff.conf; ${RELOAD}`);
-  const doctor = async () => (await host.root.attempt(`glbpctl doctor https://bff-1.example.com/pool/web --origin ${ORIGIN}`)).output;
+  const doctor = async () => (await host.root.attempt(`glbpctl doctor https://bff-1.shop.example.com/pool/web --origin ${ORIGIN}`)).output;
   await startAgents(site);
   for (const [finding, mistake, remedy] of PROXY_MISTAKES) {
     await edit(mistake);

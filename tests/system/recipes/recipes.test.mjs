@@ -169,7 +169,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await site.each((host) => host.untilWeights([100, 100, 100]));
     const query = await startPrometheus(bff1);
     const app = await buildApp(site, `import { createGlbp } from 'glbp-client'
-      export const glbp = createGlbp({ agents: ['http://bff-1.example.com/pool/web'], sharedSessions: true })
+      export const glbp = createGlbp({ agents: ['http://bff-1.shop.example.com/pool/web'], sharedSessions: true })
       glbp.start()`);
     const page = bff1.root.start('page', `exec node /run/tools/open-page.mjs '${app}'`);
     const nextResults = async (count) => {
@@ -178,7 +178,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
       await eventually(() => assert.ok(results().length > inFlight + count), 90_000);
       return [...new Set(results().slice(inFlight + 1))];
     };
-    const fromPage = (options) => bff1.root.run(`curl -si -H 'Origin: https://shop.example.com' ${options} http://bff-2.example.com/api/orders`);
+    const fromPage = (options) => bff1.root.run(`curl -si -H 'Origin: https://shop.example.com' ${options} http://bff-2.shop.example.com/api/orders`);
     assert.deepEqual(await nextResults(5), ['200']);
 
     const [lines, startedAt] = [recipe.take('nginx'), Date.now()];
@@ -499,7 +499,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await site.start(4000, '/healthz');
     await bff1.untilWeights([100, 100, 100]);
     await bff1.root.type(recipe.take('console'));
-    assert.match(await bff1.root.run('curl -sSi "http://bff-2.example.com:8080/nginx/web?addresses"'), /^HTTP\S+ 404 /);
+    assert.match(await bff1.root.run('curl -sSi "http://bff-2.shop.example.com:8080/nginx/web?addresses"'), /^HTTP\S+ 404 /);
     const visits = await visit(bff1, recipe.take('js'), { users: 1, requests: 60 });
     assert.deepEqual(visits.flat().sort(), ['bff-1', 'bff-2', 'bff-3']);
   });
@@ -526,8 +526,8 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await bff1.root.type(recipe.take('console'));
     for (const url of recipe.take('ts').match(/https:[^']+/g)) assert.equal(JSON.parse(await bff1.root.run(`curl -sSf ${url}`)).gateways.length, 3);
     assert.equal(await bff1.root.run('stat -c "%U %a" /etc/glbpd/key.pem'), 'glbpd 400\n');
-    assert.match(await bff1.root.run('curl -sSi "https://bff-2.example.com:8443/nginx/web?addresses"'), /^HTTP\S+ 404 /);
-    assert.match(await bff1.root.run('curl -sSi https://bff-2.example.com:3000/health'), /^Keep-Alive: timeout=75\b/m);
+    assert.match(await bff1.root.run('curl -sSi "https://bff-2.shop.example.com:8443/nginx/web?addresses"'), /^HTTP\S+ 404 /);
+    assert.match(await bff1.root.run('curl -sSi https://bff-2.shop.example.com:3000/health'), /^Keep-Alive: timeout=75\b/m);
 
     await issueCertificate(site);
     await reader.paste(replace(loop, 'gateway.json ', '').replace(/^.*restart.*\n/m, ''));

@@ -13,11 +13,11 @@ export const NGINX_CONFIG = `// /etc/glbpd/gateway.json
   "auth": { "keys": [ { "id": 1, "file": "/etc/glbpd/key" } ] },
   "transport": { "peers": [ "bff-1", "bff-2", "bff-3" ] },
   "http": { "admin_listen": "0.0.0.0:8081" },
-  "groups": [ { "name": "web", "url": "http://\${HOSTNAME}.example.com" } ]
+  "groups": [ { "name": "web", "url": "http://\${HOSTNAME}.shop.example.com" } ]
 }`;
 
 /** The check goes through glbpd-health.conf. */
-export const HEALTH_PORT_CONFIG = NGINX_CONFIG.replace('.example.com', ':8008');
+export const HEALTH_PORT_CONFIG = NGINX_CONFIG.replace('.shop.example.com', ':8008');
 
 /** A host's PATH lacks the unpacked servers. */
 const pathOfProgram = (name) => run('which', [name]).trim();

@@ -244,7 +244,7 @@ readerTest('docs/start.md works for a BFF on port 8080, also with public names',
   const publicConfig = config.replace(/^ *"http": .*\n *"groups": .*\n/m, () => withUrl);
   reader.saveConfig(publicConfig);
   await reader.paste(loop);
-  await reader.type(pool.replaceAll(new RegExp(`10\\.0\\.0\\.(\\d):${bffPort}`, 'g'), `bff-$1.example.com:${bffPort}`));
+  await reader.type(pool.replaceAll(new RegExp(`10\\.0\\.0\\.(\\d):${bffPort}`, 'g'), `bff-$1.shop.example.com:${bffPort}`));
   assert.match(await reader.paste(`curl -sSi 'http://10.0.0.1:${agentPort}/nginx/web?addresses'`), /^HTTP\S+ 404 /);
 
   // The control, and the limit that the page states: with a `url`, an agent that keeps port 8080 takes it from the BFF.

@@ -239,7 +239,7 @@ export class ClientShop extends GlbpdShop {
   };
 
   get domain() {
-    return `${this.name}.example.com`;
+    return `${this.name}.${SHOP}`;
   }
 
   settings() {

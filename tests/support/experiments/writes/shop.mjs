@@ -25,7 +25,7 @@ const CHECK_INTERVAL_MS = 1000;
 
 /** Starts the services of all hosts, but for those in `later`. Returns the path of their certificate. */
 export function startHosts(site, later = []) {
-  const { cert } = makeCertificate(join(site.dir, 'tls'), '*.example.com');
+  const { cert } = makeCertificate(join(site.dir, 'tls'), [SHOP, `*.${SHOP}`]);
   for (const host of site.hosts) host.start(...host.services.filter((service) => !later.includes(service)));
   return cert;
 }

@@ -23,10 +23,8 @@ const billingSite = (id) => id + 100;
 
 /** The code blocks that start with a file name. Each shop has its own origins, and so its own storage in the browser. */
 export function recipesFor(id) {
-  const localise = (code) => code.replace(/billing-(\d)\.example\.com/g, `bff-$1-${billingSite(id)}.shop.test`)
-    .replace(/(bff-\d)\.example\.com/g, `$1-${id}.shop.test`)
-    .replaceAll(String.raw`bff-\d+\.example\.com`, String.raw`bff-\d+-${id}\.shop\.test`)
-    .replaceAll('shop.example.com', `www-${id}.shop.test`).replaceAll('example.com', 'shop.test')
+  const localise = (code) => withSiteNames(code.replace(/billing-(\d)\.shop\.example\.com/g, `bff-$1-${billingSite(id)}.shop.test`)
+    .replaceAll("domain: 'shop.example.com'", "domain: 'shop.test'"), id)
     .replaceAll('/etc/ssl', SITE_DIR).replaceAll('10.0.0.', `127.0.${id}.`);
   const files = blocks.map((code) => /^(?:\/\/|#) (?:\/[\w./]+\/)?([\w.]+)\n(.*)/s.exec(code)).filter(Boolean);
   return Object.fromEntries(files.map(([, name, code]) => [name, localise(code)]));

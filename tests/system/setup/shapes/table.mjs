@@ -152,7 +152,7 @@ const ACCESS = {
   'a redirect of other names': {
     file: siteWith({ server: 'if ($host != shop.example.com) { return 301 https://$server_name$request_uri; }' }),
     before: { 'GET /api/orders at another name': 301 },
-    steps: [treatHostsLikeSite('!= shop.example.com', '!~ ^(shop.example.com|bff-\\d+\\.example\\.com)$')],
+    steps: [treatHostsLikeSite('!= shop.example.com', '!~ ^(shop.example.com|bff-\\d+\\.shop\\.example\\.com)$')],
     otherwise: BROWSER,
   },
   'a route that is closed only at the public name': {
@@ -161,7 +161,7 @@ const ACCESS = {
       server: `location /api/internal/ { if ($is_public) { return 403; } ${BFF}; }`,
     }),
     before: { 'GET /api/internal/users': 403 },
-    steps: [treatHostsLikeSite('shop.example.com 1;', '$& ~^bff-\\d+\\.example\\.com$ 1;')],
+    steps: [treatHostsLikeSite('shop.example.com 1;', '$& ~^bff-\\d+\\.shop\\.example\\.com$ 1;')],
     otherwise: BROWSER,
   },
 };
