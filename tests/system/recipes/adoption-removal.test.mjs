@@ -3,49 +3,20 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe } from 'node:test';
-import { Markdown, readPage } from '../../support/markdown.mjs';
-import { fileOf, lacks } from '../../support/releases.mjs';
-import { OLD_COOKIES } from '../../support/renaming.mjs';
+import { readPage } from '../../support/markdown.mjs';
+import { lacks } from '../../support/releases.mjs';
 import { axiosApp } from './live-app.mjs';
-import { oldBff } from './live-bff.mjs';
-import { inRun, LiveSite, SHOP_PATH } from './live-site.mjs';
+import { followRelease, RELEASE } from './live-release.mjs';
+import { LiveSite, SHOP_PATH } from './live-site.mjs';
 import { replace } from './page.mjs';
-import { reconfigure } from './start-hosts.mjs';
 import { readerTest } from './start-reader.mjs';
 
-const RELEASE = '0.20.0';
 /** The switch reads its file once a minute. */
 const SWITCH_MS = 3 * 60_000;
 
 const changelog = readPage('CHANGELOG.md');
 const [cookieStep, detourStep, switchStep] = ['`share-cookies.mjs`', '`detour.conf`', '`switch.ts`'].map((title) => changelog.section(title));
 const spanOf = (step, start) => step.spans.find((span) => span.startsWith(start)) ?? assert.fail(`${step.name} has no "${start}"`);
-
-/** Gives the site everything that the release's two pages leave. Resolves with the BFF's code apart from its cookies, and with `src/http.ts`. */
-async function followRelease(live) {
-  const { reader, site } = live;
-  const [https, goLive] = ['docs/https.md', 'docs/go-live.md'].map((path) => new Markdown(fileOf(RELEASE, path), path));
-  const [cors, health, exit, cookies] = https.section(/^3\. /).codes('js');
-  const [http, switchFile] = goLive.codes('ts');
-  const files = {
-    '/etc/nginx/glbpd-errors.conf': fileOf(RELEASE, 'deploy/install/nginx/glbpd-errors.conf'),
-    '/etc/nginx/detour.conf': https.code({ containing: '# detour.conf' }),
-    '/run/bff/share-cookies.mjs': fileOf(RELEASE, 'deploy/install/share-cookies.mjs'),
-    '/run/shop/use-glbp.txt': 'on\n',
-  };
-  const block = site.share('old-shop.conf', inRun(https.code({ containing: '# shop.conf' })));
-  await site.each(async (host) => {
-    for (const [path, text] of Object.entries(files)) await host.root.save(text, path);
-    await reconfigure(host, `cp ${block} ${SHOP_PATH}`);
-  });
-  const bffWith = (code, secret) => oldBff({ cookies: cors + health + code, secret }) + exit;
-  await live.deployBff(bffWith(cookies + OLD_COOKIES));
-  reader.saveConfig(https.code({ language: 'jsonc' }));
-  await reader.paste(https.section(/^4\. /).code({ language: 'sh' }));
-  await reader.roles();
-  await live.publish({ ...axiosApp(http), 'src/switch.ts': switchFile });
-  return { bffWith, http };
-}
 
 /** A detour that was never ended leads from bff-1 to bff-2. */
 async function removeDetour({ site, reader }) {

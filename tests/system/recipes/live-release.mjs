@@ -1,0 +1,37 @@
+// The site of ./live-site.mjs after it has followed the manual of 0.20.0, with the detour, share-cookies.mjs and the switch.
+// lint/manual: it reads only that release's pages, from Git.
+import { Markdown } from '../../support/markdown.mjs';
+import { fileOf } from '../../support/releases.mjs';
+import { OLD_COOKIES } from '../../support/renaming.mjs';
+import { axiosApp } from './live-app.mjs';
+import { oldBff } from './live-bff.mjs';
+import { inRun, SHOP_PATH } from './live-site.mjs';
+import { reconfigure } from './start-hosts.mjs';
+
+export const RELEASE = '0.20.0';
+
+/** Gives the site everything that the release's two pages leave. Resolves with `bffWith(cookies, secret)`, which returns the BFF's code, and with `src/http.ts`. */
+export async function followRelease(live) {
+  const { reader, site } = live;
+  const [https, goLive] = ['docs/https.md', 'docs/go-live.md'].map((path) => new Markdown(fileOf(RELEASE, path), path));
+  const [cors, health, exit, cookies] = https.section(/^3\. /).codes('js');
+  const [http, switchFile] = goLive.codes('ts');
+  const files = {
+    '/etc/nginx/glbpd-errors.conf': fileOf(RELEASE, 'deploy/install/nginx/glbpd-errors.conf'),
+    '/etc/nginx/detour.conf': https.code({ containing: '# detour.conf' }),
+    '/run/bff/share-cookies.mjs': fileOf(RELEASE, 'deploy/install/share-cookies.mjs'),
+    '/run/shop/use-glbp.txt': 'on\n',
+  };
+  const block = site.share('old-shop.conf', inRun(https.code({ containing: '# shop.conf' })));
+  await site.each(async (host) => {
+    for (const [path, text] of Object.entries(files)) await host.root.save(text, path);
+    await reconfigure(host, `cp ${block} ${SHOP_PATH}`);
+  });
+  const bffWith = (code, secret) => oldBff({ cookies: cors + health + code, secret }) + exit;
+  await live.deployBff(bffWith(cookies + OLD_COOKIES));
+  reader.saveConfig(https.code({ language: 'jsonc' }));
+  await reader.paste(https.section(/^4\. /).code({ language: 'sh' }));
+  await reader.roles();
+  await live.publish({ ...axiosApp(http), 'src/switch.ts': switchFile });
+  return { bffWith, http };
+}
