@@ -37,7 +37,8 @@
     X(GLBP_REJECT_MEMBERS_FULL, "members_full", "one member more than max_members")                \
     X(GLBP_REJECT_TABLE_SIZE, "table_size", "a table larger than max_members here: raise it")      \
     X(GLBP_REJECT_CLUSTER, "cluster", "from a cluster with another name")                          \
-    X(GLBP_REJECT_RECIPIENT, "recipient", "meant for an agent that used to run at this address")
+    X(GLBP_REJECT_RECIPIENT, "recipient", "meant for an agent that used to run at this address")   \
+    X(GLBP_REJECT_GROUP_NAME, "group_name", "from a group with another name")
 
 #define GLBP_REJECT_ENUM(name, counter, text) name,
 enum glbp_reject { GLBP_ACCEPTED = 0, GLBP_REJECTS(GLBP_REJECT_ENUM) GLBP_REJECT_COUNT_ };

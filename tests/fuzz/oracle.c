@@ -206,7 +206,8 @@ static const struct {
             {28, HELLO, false},
             {29, HELLO, false},
             {30, HELLO, false},
-            {31, HELLO, false}};
+            {31, HELLO, false},
+            {32, HELLO, false}};
 
 /* A canonical payload has all mandatory keys of its kind, and no others but its optional ones. */
 static void check_keys(struct comparison *in, unsigned kind)
@@ -352,6 +353,7 @@ static void same_message(struct comparison *in, const struct glbp_message *msg)
         return;
     }
     same_report(in, &msg->report);
+    same_optional(in, 32, msg->group_tag);
     same_program(in, &msg->report);
     same_others(in, msg);
 }

@@ -38,6 +38,7 @@ void sim_probe_begin(struct sim_host *host, const struct glbp_probe *asked)
     probe->result = GLBP_PROBE_FAILED;
     if (probe->target != NOWHERE && gets_through(host, &world->hosts[probe->target])) {
         const struct sim_host *target = &world->hosts[probe->target];
+        probe->connected = true;
         if (target->bff != SIM_BFF_HUNG)
             takes_ms = 2 * world->net.delay_ms + 1 + sim_rng_below(&world->rng, 4);
         if (target->bff == SIM_BFF_DOWN)

@@ -363,6 +363,7 @@ static void probed(struct sim_host *host, struct sim_probe *probe)
     memcpy(in.as.probe.node, probe->asked.node, sizeof(in.as.probe.node));
     in.as.probe.result = probe->result;
     in.as.probe.status = probe->status;
+    in.as.probe.connected = probe->connected;
     if (host->world->hooks.probed)
         host->world->hooks.probed(host->world->hooks.ctx, host, probe);
     sim_free(probe);

@@ -101,6 +101,7 @@ struct sim_probe {
     uint32_t target; /* index of a host; UINT32_MAX if none has the URL */
     enum glbp_probe_result result;
     uint32_t status; /* HTTP status; 0 without a response */
+    bool connected;
 };
 
 /* Callbacks for observing the world. Unused ones may be NULL. */

@@ -1,4 +1,5 @@
-/* Gateways without an agent: how peers probe them (rule G14) and remove them (rule G15). */
+/* Gateways without an agent: how peers probe them (rules G14 and G23) and remove them (rule G15).
+ */
 #include <string.h>
 
 #include "fixture.h"
@@ -252,6 +253,88 @@ START_TEST(g20_the_next_leader_continues_the_period)
 }
 END_TEST
 
+static void lose_host_of_a(void)
+{
+    a.msg.report.check = CHECK;
+    lead_with(&a);
+    wait_ms(2 * (uint64_t)HOLD);
+    probe_finds_no_host("a");
+    probe_finds_no_host("a");
+    wait_ms(0);
+}
+
+START_TEST(g23_no_probe_restores_a_gateway_whose_host_was_gone)
+{
+    lose_host_of_a();
+    ck_assert_uint_ne(gateway("a")->reported_flags & GLBP_PROBED_HOST_GONE, 0);
+    if (_i == 1) /* the other machine boots before its app listens */
+        probe_result("a", GLBP_PROBE_REFUSED, 0);
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
+    wait_ms(HOLD);
+    ck_assert_uint_eq(weight_of("a"), 0);
+}
+END_TEST
+
+START_TEST(g23_the_agent_restores_such_a_gateway_for_good)
+{
+    lose_host_of_a();
+    wait_with(HOLD, &a);
+    ck_assert_uint_eq(weight_of("a"), 100);
+
+    send_goodbye(&a);
+    wait_ms(0);
+    probe_result("a", GLBP_PROBE_REFUSED, 0);
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
+    wait_ms(0);
+    ck_assert_uint_eq(weight_of("a"), 100);
+}
+END_TEST
+
+START_TEST(g23_a_bff_that_restarts_without_its_agent_returns)
+{
+    static const enum glbp_probe_result results[] = {GLBP_PROBE_REFUSED, GLBP_PROBE_FAILED,
+                                                     GLBP_PROBE_LATE};
+    stop_agent_with_check();
+    probe_finds_no_host("a"); /* a single lost probe shows nothing */
+    fail_probes(results[_i], 0);
+    probe_finds_no_host("a");
+    ck_assert_uint_eq(weight_of("a"), 0);
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
+    wait_ms(0);
+    ck_assert_uint_eq(weight_of("a"), 100);
+}
+END_TEST
+
+START_TEST(g23_panic_mode_does_not_use_a_host_that_was_gone)
+{
+    fixture.config.panic_threshold = 100;
+    restart();
+    a.msg.report.flags &= ~GLBP_FLAG_HEALTHY;
+    a.msg.report.weight = 0;
+    a.msg.report.panic_weight = 100;
+    lose_host_of_a();
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
+    wait_ms(HOLD);
+    ck_assert_uint_eq(weight_of("a"), 0);
+}
+END_TEST
+
+START_TEST(g23_the_next_leader_knows_whether_the_host_was_gone)
+{
+    struct glbp_table table = follow_with_agentless_gateway();
+    table.stamp.version++;
+    table.gateways[0].state = GLBP_GATEWAY_DOWN;
+    table.gateways[0].reported_flags = GLBP_FLAG_HEALTHY | (_i == 0 ? GLBP_PROBED_HOST_GONE : 0);
+    send_table(&a, &table);
+    send_goodbye(&a);
+    wait_ms(2 * (uint64_t)HOLD);
+    ck_assert_int_eq(state(), GLBP_ACTIVE);
+    probe_result("n0", GLBP_PROBE_ANSWERED, 200);
+    wait_ms(0);
+    ck_assert_int_eq(state_of("n0"), _i == 0 ? GLBP_GATEWAY_DOWN : GLBP_GATEWAY_SUSPECT);
+}
+END_TEST
+
 /* Lets a lead for `ms`, while m listens. Then a's agent stops, and m leads again. `other` is heard
  * throughout, unless it is NULL. */
 static void listen_and_lead_again(uint64_t ms, struct peer *other)
@@ -423,5 +506,10 @@ TCase *agentless_case(void)
     tcase_add_loop_test(tcase, g4_a_new_leader_restores_a_gateway_that_recovers, 0, 6);
     tcase_add_test(tcase, g4_a_changed_status_restores_a_gateway_that_this_leader_took_out);
     tcase_add_loop_test(tcase, g4_an_agent_restores_a_gateway_whose_404_is_in_doubt, 0, 2);
+    tcase_add_loop_test(tcase, g23_no_probe_restores_a_gateway_whose_host_was_gone, 0, 2);
+    tcase_add_test(tcase, g23_the_agent_restores_such_a_gateway_for_good);
+    tcase_add_loop_test(tcase, g23_a_bff_that_restarts_without_its_agent_returns, 0, 3);
+    tcase_add_test(tcase, g23_panic_mode_does_not_use_a_host_that_was_gone);
+    tcase_add_loop_test(tcase, g23_the_next_leader_knows_whether_the_host_was_gone, 0, 2);
     return tcase;
 }

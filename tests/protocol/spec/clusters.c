@@ -1,4 +1,4 @@
-/* Keeping clusters apart: by name (rule T11), and when an address is reused (rule T12). */
+/* Keeping clusters apart: by name (rules T11 and T13), and when an address is reused (rule T12). */
 #include "fixture.h"
 
 static void lead_prod(void)
@@ -109,6 +109,56 @@ START_TEST(t12_only_the_process_named_responds_to_a_seek)
 }
 END_TEST
 
+static void lead_web(bool has_default_id)
+{
+    memcpy(fixture.config.name, "web", sizeof("web"));
+    fixture.config.has_default_id = has_default_id;
+    a.msg.group_tag = glbp_name_tag("web");
+    restart();
+    lead_with(&a);
+}
+
+START_TEST(t13_a_group_with_another_name_is_ignored)
+{
+    lead_web(true);
+    ck_assert_uint_eq(fixture.hello.group_tag, glbp_name_tag("web"));
+    b.msg.group_tag = glbp_name_tag("admin");
+    ck_assert_int_eq(send_hello(&b), GLBP_REJECT_GROUP_NAME);
+    send_relay(&a, &b, 0);
+    ck_assert(!is_alive("b"));
+    ck_assert_uint_eq(weight_of("a"), 100);
+}
+END_TEST
+
+START_TEST(t13_an_agent_that_sends_no_tag_is_accepted)
+{
+    lead_web(true);
+    join(&b);
+    ck_assert_uint_eq(weight_of("b"), 100);
+}
+END_TEST
+
+START_TEST(t13_a_chosen_id_identifies_the_group_alone)
+{
+    lead_web(false);
+    ck_assert_uint_eq(fixture.hello.group_tag, 0);
+    b.msg.group_tag = glbp_name_tag("shop");
+    join(&b);
+    ck_assert_uint_eq(weight_of("b"), 100);
+}
+END_TEST
+
+START_TEST(t13_the_gateway_of_another_group_leaves_a_mixed_pool)
+{
+    lead_web(true);
+    send_goodbye(&a);
+    b = peer_of("a", 1);
+    b.msg.group_tag = glbp_name_tag("admin");
+    wait_with(HOLD, &b);
+    ck_assert_ptr_null(gateway("a"));
+}
+END_TEST
+
 TCase *clusters_case(void)
 {
     TCase *tcase = spec_case("clusters");
@@ -120,5 +170,9 @@ TCase *clusters_case(void)
     tcase_add_test(tcase, t12_expired_members_are_sought_in_turn);
     tcase_add_loop_test(tcase, t12_unsigned_and_replaced_members_are_not_sought, 0, 2);
     tcase_add_test(tcase, t12_only_the_process_named_responds_to_a_seek);
+    tcase_add_test(tcase, t13_a_group_with_another_name_is_ignored);
+    tcase_add_test(tcase, t13_an_agent_that_sends_no_tag_is_accepted);
+    tcase_add_test(tcase, t13_a_chosen_id_identifies_the_group_alone);
+    tcase_add_test(tcase, t13_the_gateway_of_another_group_leaves_a_mixed_pool);
     return tcase;
 }

@@ -88,13 +88,25 @@ int command(enum glbp_command what, uint32_t value)
     return step(&in);
 }
 
-void probe_result(const char *node, enum glbp_probe_result result, uint32_t status)
+static void step_probe(const char *node, enum glbp_probe_result result, uint32_t status,
+                       bool connected)
 {
     struct glbp_input in = {.kind = GLBP_IN_PROBE};
     (void)snprintf(in.as.probe.node, sizeof(in.as.probe.node), "%s", node);
     in.as.probe.result = result;
     in.as.probe.status = status;
+    in.as.probe.connected = connected;
     ck_assert_int_eq(step(&in), 0);
+}
+
+void probe_result(const char *node, enum glbp_probe_result result, uint32_t status)
+{
+    step_probe(node, result, status, true);
+}
+
+void probe_finds_no_host(const char *node)
+{
+    step_probe(node, GLBP_PROBE_FAILED, 0, false);
 }
 
 void restart_bare(void)

@@ -92,6 +92,8 @@ void wait_hello(void);
 int step(struct glbp_input *in);
 int command(enum glbp_command what, uint32_t value);
 void probe_result(const char *node, enum glbp_probe_result result, uint32_t status);
+/* A probe that cannot connect, and is not refused either. */
+void probe_finds_no_host(const char *node);
 void set_link(enum glbp_link link);
 void set_health(uint32_t decrement, uint32_t unknown);
 int reconfigure(void);

@@ -49,6 +49,37 @@ clusterTest('a merged pool splits once its clusters are named', { n: 2 }, async 
   await formPools(cluster, [prod], [staging]);
 });
 
+for (const peers of [undefined, [1, 2, 3, 4].map((i) => ip4(i))]) {
+  clusterTest(`two groups with one key and the default id stay apart, by ${peers ? 'unicast' : 'multicast'}`, {
+    n: 4, peers, started: false, patch(config, i) {
+      addKey(config);
+      config.groups[0].name = i <= 2 ? 'web' : 'admin';
+      delete config.groups[0].id;
+    },
+  }, async (cluster) => {
+    const { hosts } = cluster;
+    for (const host of hosts) host.startAgent();
+    await formPools(cluster, hosts.slice(0, 2), hosts.slice(2));
+    for (const host of hosts) {
+      assert.doesNotMatch(host.agentLog(), /BADAUTH|BADPACKET/);
+      assert.equal(host.agentLog().match(/CONFIG: \w+: ignoring agents whose group has another name/g).length, 1);
+    }
+  });
+}
+
+clusterTest('a group with the default id is renamed host by host, and stays one pool', {
+  n: 3, patch: (config) => delete config.groups[0].id,
+}, async (cluster) => {
+  for (const host of cluster.hosts) {
+    host.kill('SIGTERM');
+    await host.agent.exited;
+    Object.assign(host.config.groups[0], { name: 'shop', id: 0 });
+    host.startAgent();
+    await formPools(cluster, cluster.hosts);
+  }
+  assert.equal((await cluster.hosts[0].json('/pool')).group, 'shop');
+});
+
 /** Three unicast hosts that know only the first as a peer. */
 const seeded = (mode) => ({
   n: 3, peers: [ip4(1)], patch(config) {

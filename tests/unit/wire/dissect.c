@@ -86,6 +86,7 @@ static const struct shape KEYS[] = {
     [29] = {"evict", NULL},
     [30] = {"drain ticket", NULL},
     [31] = {"leader reach", NULL},
+    [32] = {"group tag", NULL},
 };
 
 struct dissector {

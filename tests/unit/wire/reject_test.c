@@ -223,6 +223,9 @@ static const struct {
     {0, "ff 00", GLBP_REJECT_RANGE}, /* key -1 */
     {100, "a1 'x' 00", GLBP_REJECT_TYPE},
     {100, "c0 00", GLBP_REJECT_TYPE},
+    /* the tag of the group */
+    {100, "20 cf ff*8", GLBP_ACCEPTED},
+    {100, "20 a1 'x'", GLBP_REJECT_TYPE},
     /* keys that are unknown, or of another kind */
     {5, "05 c0", GLBP_REJECT_ORDER}, /* appended after key 23 */
     {6, "05 a1 'k' | 06 04", GLBP_REJECT_TYPE},
