@@ -18,7 +18,7 @@ const CLIENT = `import { createGlbp } from 'glbp-client'
  * @type {(recipe: import('./page.mjs').Recipe, site: import('./site.mjs').Site, named: boolean) => Promise<void>}
  */
 export async function changeAddress(recipe, site, named) {
-  const url = named ? ', "url": "http://${HOSTNAME%%.*}.example.com:3000"' : '';
+  const url = named ? ', "url": "http://${HOSTNAME%%.*}.shop.example.com:3000"' : '';
   const config = configWith(`"groups": [ { "name": "web"${url} } ]`);
   await bootPlainHosts(site);
   const [bff1, , bff3] = site.hosts;
@@ -47,7 +47,7 @@ export async function changeAddress(recipe, site, named) {
   });
   await bff3.root.run(recipe.take('sh'));
   const check = recipe.take('console');
-  await bff1.root.type(named ? replace(check, NEW, 'bff-3.example.com') : check);
+  await bff1.root.type(named ? replace(check, NEW, 'bff-3.shop.example.com') : check);
 
   await site.each((host) => host.untilWeights([100, 100, 100]));
   await site.each((host) => eventually(() => host.root.run('glbpctl doctor')));

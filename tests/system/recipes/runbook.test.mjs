@@ -10,7 +10,7 @@ const TITLE = '`/health` passes, but the app is broken or slow on one host';
 test(TITLE, { timeout: 180_000 }, async (t) => {
   const [incident, site] = [new Recipe(TITLE, 'runbook.md'), new Site()];
   t.after(() => site.remove());
-  const config = PLAIN_CONFIG.replace('"name": "web"', '$&, "url": "http://${HOSTNAME}.example.com:3000"');
+  const config = PLAIN_CONFIG.replace('"name": "web"', '$&, "url": "http://${HOSTNAME}.shop.example.com:3000"');
   const [bff1, bff2, bff3] = await site.install(config);
   await site.start();
   await site.each((host) => host.untilWeights([100, 100, 100]));

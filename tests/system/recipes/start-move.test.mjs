@@ -12,16 +12,14 @@ const OLD_ORIGINS = readPage('docs/security.md').intro.spans.filter((span) => /^
 
 const withUrlAllow = (config, origins) => replace(config.replace(/^.*"url_allow".*\n/m, ''), '"auth"', `"url_allow": ${JSON.stringify(origins)}, "auth"`);
 
-/** The site keeps its hosts' names, and its cookies' `Domain`. */
-const withOldNames = (blocks) => JSON.parse(JSON.stringify(blocks).replaceAll('.shop.example.com', '.example.com').replace("domain: 'shop.", "domain: '"));
-
 /** A site may have limited the agents' `Host` header to its own names, and the move keeps that setting. */
-const withHosts = (config) => replace(config, '"http": {', '"http": { "hosts": [ "bff-1.example.com", "bff-2.example.com", "bff-3.example.com" ],');
+const withHosts = (config) =>
+  replace(config, '"http": {', '"http": { "hosts": [ "bff-1.shop.example.com", "bff-2.shop.example.com", "bff-3.shop.example.com" ],');
 
 readerTest('a site on the ports 3000 and 8443 moves behind nginx, with an open page, a stored pool and an old bundle', 3, async (reader, site) => {
   const { app } = reader;
   const [old, move] = [new Recipe('Serve HTTPS without a proxy'), new Recipe('Move the site behind a proxy')];
-  const [oldConfig, https] = [old.take('jsonc'), withOldNames(readHttps())];
+  const [oldConfig, https] = [old.take('jsonc'), readHttps()];
   const origins = [...OLD_ORIGINS, move.spans.find((span) => span.startsWith('https://'))];
 
   await site.each((host) => host.install());

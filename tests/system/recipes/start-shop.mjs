@@ -42,9 +42,8 @@ export function shopBff(gateway = START_GATEWAY) {
   return replace(START_BFF, START_GATEWAY, ROUTES + named);
 }
 
-/** The same with a `server` that these lines create, and with the cookies' `Domain` for hosts beside the site. */
-export const shopBffAt = (lines) =>
-  replace(shopBff(lines + replace(START_GATEWAY, 'app.listen(3000)', 'server')), "domain: 'shop.example.com'", "domain: 'example.com'");
+/** The same with a `server` that these lines create. */
+export const shopBffAt = (lines) => shopBff(lines + replace(START_GATEWAY, 'app.listen(3000)', 'server'));
 
 /** The user of the open page. */
 export class Customer {
