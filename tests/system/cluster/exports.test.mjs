@@ -132,16 +132,21 @@ consumerTest("the public port hides the hosts' addresses if the pool does, and r
   config.http.exports = '${?GLBP_EXPORTS}'; // as in the image, where the variable is not set
 } }, async (cluster) => {
   const [host, , named] = cluster.hosts;
+  const warns = async () => (await host.status()).conditions.some(({ code }) => code === 'export_refused');
   const paths = ['/pool/web', '/next/web', '/ready', '/nginx/web', '/nginx/web?addresses', '/prometheus/web', '/v1/catalog/nodes',
     '/v1/health/service/web'];
+  assert.equal(await warns(), false);
   for (const path of paths) assert.ok(!(await host.get(path)).body.includes(`${ip4(named.i)}:3000`), path);
   assert.equal((await host.get('/v1/catalog/nodes')).code, 404);
   assert.ok((await host.get('/nginx/web?addresses', { port: 8081 })).body.includes(ip4(named.i)));
+  await until('the warning', warns);
+  await until('the setting in the log', () => /set "exports": true in http/.test(host.agentLog()));
 
   host.config.http.exports = true;
   host.writeConfig();
   host.ctl('reload');
   assert.ok((await host.get('/nginx/web?addresses')).body.includes(ip4(named.i)));
+  await until('the end of the warning', async () => !await warns());
 });
 
 consumerTest("HAProxy keeps an operator's maint and drain, and the state of a withheld server", { patch }, async (cluster, tools) => {

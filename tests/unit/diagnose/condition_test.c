@@ -314,6 +314,8 @@ START_TEST(a_past_event_is_a_warning_for_a_set_time)
     ck_assert_str_eq(diagnose(), "");
     world.facts.refused[0] = 1;
     assert_lasts("clients are being rejected", 60000);
+    world.facts.refused_exports = 1;
+    assert_lasts("refused a request for an export", 300000);
     world.facts.probe_failed_ms = world.facts.now.mono_ms;
     assert_lasts("cannot probe", 120000);
     world.check.rate_limited_ms = world.facts.now.mono_ms;
