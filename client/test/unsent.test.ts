@@ -68,6 +68,27 @@ describe('the policy', () => {
     expect(sentTo).toHaveLength(1)
   })
 
+  it.each([
+    ['https://bff-1.example.com', 'bff-1.example.com', 2],
+    ['https://BFF-1.example.com.:8443', 'bff-1.example.com', 2],
+    ['http://[2001:db8::1]:3000', '[2001:db8::1]', 2],
+    ['https://bff-1.example.com', 'bff-2.example.com', 1],
+    ['https://bff-1.example.com', 'example.com', 1],
+    ['https://bff-1.example.com', 'bff-2.example.com, bff-1.example.com', 1],
+    ['/', 'shop.example.com', 2],
+    ['/', 'bff-2.example.com', 1],
+  ])('if the gateway %s names the host %s, the attempts are %d', async (gateway, host, attempts) => {
+    const headers = { 'GLBP-Unsent': `POST ${PATH}`, 'GLBP-Unsent-Host': host }
+    const send = vi.fn(async () => new Response(null, { status: 502, headers }))
+    const world = new World()
+    world.page = { window: Object.assign(new EventTarget(), { location: new URL('https://shop.example.com/cart') }) as unknown as Window }
+    const glbp = createGlbp(world.options({ agents: [], gateways: [gateway] }))
+    const response = glbp.fetch(PATH, { method: 'POST', glbp: { fetch: send } })
+    await world.pass(5000)
+    expect((await response).status).toBe(502)
+    expect(send).toHaveBeenCalledTimes(attempts)
+  })
+
   it.each<[string, () => GlbpInit]>([
     ['retry: false', () => ({ glbp: { retry: false } })],
     ['a stream body', () => ({ body: new Blob(['order']).stream(), duplex: 'half' })],
@@ -167,6 +188,14 @@ describe('real transports', () => {
       expect((await post(site, '/orders', { id: '7' })).status).toBe(502)
       expect(site.calls).toHaveLength(1)
     })
+
+    for (const [host, attempts] of [['127.0.0.1', 2], ['bff-2.example.com', 1]] as const) {
+      siteTest(`${name}: if the response names the host ${host}, the attempts are ${attempts}`, async (site, expect) => {
+        await inTurn(site, ({ response }) => response.writeHead(502, { 'GLBP-Unsent': 'POST /orders', 'GLBP-Unsent-Host': host }).end())
+        await post(site, '/orders')
+        expect(site.calls).toHaveLength(attempts)
+      })
+    }
 
     for (const [status, location] of [[303, '/orders'], [307, '/orders/7'], [307, '/orders']] as const) {
       siteTest(`${name}: no retry after a BFF has answered ${status} to ${location}, and died`, async (site, expect) => {

@@ -29,7 +29,8 @@ test('while the BFF is dead', async (t) => {
   await t.test("a host's name adds the header, lets the page read it, and keeps the owner's $1", async () => {
     const { headers } = await write(`${host.url}/shops/north?id=7`);
     assert.deepEqual(headers.filter((line) => /GLBP-Unsent|X-Shop/.test(line)),
-      ['Access-Control-Expose-Headers: GLBP-Unsent', 'GLBP-Unsent: POST /shops/north?id=7', 'X-Shop: north']);
+      ['Access-Control-Expose-Headers: GLBP-Unsent, GLBP-Unsent-Host', `GLBP-Unsent-Host: ${new URL(host.url).hostname}`,
+        'GLBP-Unsent: POST /shops/north?id=7', 'X-Shop: north']);
     assert.equal((await write(`${host.url}/stores/north`)).status, 503);
   });
 

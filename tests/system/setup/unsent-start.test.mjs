@@ -3,12 +3,13 @@ import { test } from 'node:test';
 import { change } from './lib/page.mjs';
 import { BFF_CONF, breaking, withoutInclude } from './lib/start-page.mjs';
 import { BFF, siteWith } from './shapes/site-file.mjs';
-import { CASES, dies, NOT_RETRIED, passesHeaderOn, RETRIED, ROUTES } from './unsent/cases.mjs';
+import { CASES, dies, forwards, NOT_RETRIED, passesHeaderOn, RETRIED, ROUTES } from './unsent/cases.mjs';
 import { Shop } from './unsent/shop.mjs';
 import { startTrial } from './unsent/trial.mjs';
 
 const DEAD = 'proxy_pass http://127.0.0.1:3001';
 const HIDE = 'proxy_hide_header GLBP-Unsent;';
+const WITHOUT_HOST = breaking(/add_header GLBP-Unsent-Host .*/);
 
 /**
  * With recursive_error_pages, the 502 of a fallback gets to glbpd's location. Both servers are then in nginx's variables.
@@ -35,7 +36,7 @@ const FILE = siteWith({ http: ROUTES.http }) + change(BFF_CONF, 'location / {', 
   location = /copy { ${BFF}; }
   $&`);
 
-const at = (location, bff) => ({ bffs: [bff], request: { path: `/${location}/orders` } });
+const at = (location, ...bffs) => ({ bffs, request: { path: `/${location}/orders` } });
 const TWICE = { appliedBy: ['bff-1', 'bff-2'] };
 
 const MORE_CASES = {
@@ -51,7 +52,10 @@ const MORE_CASES = {
   },
   'nor where a location has its own error page': { ...at('own-page', 'dead'), appliedBy: [] },
   'nor after a relayed header, where a location repeats proxy_hide_header': { ...at('hiding-both', passesHeaderOn), ...NOT_RETRIED },
-  'a stated limit: without that line, the POST is applied twice': { ...at('hiding', passesHeaderOn), ...TWICE },
+  "nor after another gateway's response, where a location lacks that line": { ...at('hiding', forwards(), 'dead'), ...NOT_RETRIED },
+  'a stated limit: there, the POST is applied twice if the BFF keeps the Host header': {
+    ...at('hiding', forwards({ keepsHost: true }), 'dead'), ...TWICE,
+  },
 };
 
 /** Each has a change to glbpd-errors.conf, and a case that is applied once without the change. */
@@ -60,6 +64,7 @@ const GUARDS = {
   "that pattern's start": [breaking('"^-', '"-'), at('dead-fallback', dies)],
   "that pattern's end": [breaking('*$"', '*"'), at('second-takes', dies)],
   'proxy_hide_header': [breaking(HIDE), { bffs: [passesHeaderOn] }],
+  'GLBP-Unsent-Host': [WITHOUT_HOST, at('hiding', forwards(), 'dead')],
 };
 
 function diesInResponse({ host, response }) {
@@ -77,6 +82,11 @@ test('GLBP-Unsent from glbpd-errors.conf', async (t) => {
       await check({ ...row, ...TWICE });
     });
   }
+
+  await t.test('a POST is retried if the proxy names no host', async () => {
+    await shop.reconfigure(FILE, WITHOUT_HOST);
+    await check({ bffs: ['dead'], ...RETRIED });
+  });
 
   await t.test('a mirror gets a POST twice, unless the site leaves out the include', async () => {
     await shop.reconfigure(FILE);

@@ -1,4 +1,5 @@
 // The writes that the client must retry after GLBP-Unsent, and those that it must not.
+import { send } from '../shapes/requests.mjs';
 import { BFF, HOST } from '../shapes/site-file.mjs';
 
 /** What the cases need in nginx's blocks. Nothing listens on port 3001. */
@@ -24,6 +25,21 @@ function redirectsAndDies(status, location) {
 /** As if the BFF had called another host, and had copied that one's response. */
 export const passesHeaderOn = ({ request, response }) =>
   response.writeHead(502, { 'GLBP-Unsent': `${request.method} ${request.url}`, 'Access-Control-Expose-Headers': 'GLBP-Unsent' }).end();
+
+/**
+ * The BFF forwards the request to bff-2, whose BFF is dead, and copies that nginx's response. bff-2 then recovers, so it would
+ * apply a retry. With `keepsHost`, the forwarded request has the Host header that the client sent.
+ */
+export function forwards({ keepsHost = false } = {}) {
+  return async ({ host, request, response }) => {
+    const other = host.site.hosts[1];
+    const Host = new URL((keepsHost ? host : other).url).host;
+    const { status, headers } = await send(other.url + request.url, { method: request.method, headers: { Host, Origin: host.site.url } });
+    await other.startBff();
+    const copied = headers.filter((line) => /^(GLBP|Access-Control)-/.test(line)).map((line) => line.split(': '));
+    response.writeHead(status, Object.fromEntries(copied)).end();
+  };
+}
 
 export const RETRIED = { outcome: { status: 200, retries: 1 }, appliedBy: ['bff-2'] };
 export const NOT_RETRIED = { outcome: { status: 502, retries: 0 }, appliedBy: ['bff-1'] };
@@ -65,4 +81,5 @@ export const CASES = {
   'nor if the first server of an upstream took the POST': { bffs: [dies], request: { path: '/first-takes/orders' }, ...NOT_RETRIED },
   "nor after a BFF's own 502": { bffs: [responds(502)], ...NOT_RETRIED },
   'nor after a header that a BFF passes on': { bffs: [passesHeaderOn], ...NOT_RETRIED },
+  "nor after another gateway's response to the same Host header": { bffs: [forwards({ keepsHost: true }), 'dead'], ...NOT_RETRIED },
 };

@@ -25,8 +25,9 @@ export class Shop {
   async prepare(...behaviours) {
     await Promise.all(this.hosts.map(async (host, index) => {
       host.bff?.end();
-      this.#behaviours.set(host, behaviours[index]);
-      if (behaviours[index] !== 'dead') await host.startBff();
+      const isDead = behaviours[index] === 'dead';
+      this.#behaviours.set(host, isDead ? undefined : behaviours[index]);
+      if (!isDead) await host.startBff();
       if (!host.nginx || host.nginx.exit) await host.startNginx(...this.#nginx);
     }));
   }
