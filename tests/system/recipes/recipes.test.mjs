@@ -11,11 +11,12 @@ import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { followAutoscaling, scaleInWithoutRecipe } from './autoscaling.mjs';
 import { startChat, toLocalChat } from './chat.mjs';
+import { followCronJob } from './cron-job.mjs';
 import { bootHosts, followSetup, paste, pasteAndSucceed } from './first-page.mjs';
 import { followMonitoring } from './monitoring.mjs';
 import { changeAddress } from './new-address.mjs';
 import { buildApp, visit } from './node-app.mjs';
-import { configWith, cronJobOf, MODES, pathOf, Recipe, replace, stepsOf, TITLES } from './page.mjs';
+import { configWith, MODES, pathOf, Recipe, replace, stepsOf, TITLES } from './page.mjs';
 import { deployDuringOrder, pm2Bff, restartIdleBff } from './pm2.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
@@ -93,13 +94,6 @@ function commandAfterStart() {
   return play.tasks.at(-1).command;
 }
 
-/** Runs the job of a file in /etc/cron.d on each host, as cron does. Resolves with what the hosts printed. */
-async function runCronJob(hosts, crontab) {
-  const { user, command } = cronJobOf(crontab);
-  const printed = await Promise.all(hosts.map((host) => host.shell(user).run(command)));
-  return printed.join('').split('\n').filter(Boolean);
-}
-
 /** The lines that doctor prints, except for notes. */
 async function findings(shell, glbpctl = 'glbpctl') {
   const { output } = await shell.attempt(`${glbpctl} doctor`);
@@ -118,49 +112,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     assert.ok(failures[2] - failures[0] > 9000, `the failures came at ${failures} ms`);
   });
 
-  recipeTest('Run a cron job on one host', async (recipe, site) => {
-    const [script, crontab] = [recipe.take('sh'), recipe.take('sh')];
-    const hosts = await site.install(PLAIN_CONFIG);
-    await site.each(async (host) => {
-      await host.root.save(script);
-      await host.root.save('#!/bin/sh\nhostname\n', '/usr/local/bin/send-report');
-      await host.root.run(`chmod +x ${pathOf(script)} /usr/local/bin/send-report`);
-    });
-    const untilRunsOn = (expected, among = hosts) =>
-      eventually(async () => assert.deepEqual(await runCronJob(among, crontab), expected.map(({ name }) => name)));
-    const leaderSeenBy = async (host) => {
-      const { avg } = await host.pool();
-      return hosts.find(({ name }) => name === avg);
-    };
-    const [withoutAgent] = await runCronJob([hosts[0]], crontab);
-    assert.match(withoutAgent, /^glbpctl: /, 'without an agent, cron gets an error to mail');
-
-    await site.start();
-    await site.each((host) => host.untilWeights([100, 100, 100]));
-    const first = await leaderSeenBy(hosts[0]);
-    await untilRunsOn([first]);
-
-    // The leader is cut off. It still leads its own side, but only the other side runs the job.
-    const pair = hosts.filter((host) => host !== first);
-    await site.network.setPort(first.number, 'nomaster');
-    await eventually(async () => assert.notEqual(await leaderSeenBy(pair[0]), first));
-    await untilRunsOn([await leaderSeenBy(pair[0])]);
-    assert.equal(await leaderSeenBy(first), first);
-
-    // A shorter timeout_ms stands for the 10 minutes after which lost hosts are forgotten.
-    await first.root.save(replace(PLAIN_CONFIG, '"name": "web"', '"name": "web", "timers": { "timeout_ms": 3000 }'));
-    await first.root.run('glbpctl reload');
-    await untilRunsOn([first], [first]);
-
-    // The others become a cluster of two, which is then partitioned too.
-    await pair[0].root.run(`glbpctl evict ${first.name}`);
-    await Promise.all(pair.map((host) => host.untilWeights([100, 100])));
-    await untilRunsOn([await leaderSeenBy(pair[0])], pair);
-    await site.network.setPort(pair[0].number, 'nomaster');
-    await pair[0].untilWeights([100, 0]);
-    await pair[1].untilWeights([0, 100]);
-    await untilRunsOn(pair, pair);
-  });
+  recipeTest('Run a cron job on one host', followCronJob);
 
   modesTest('Close the API in nginx', async (recipe, site) => {
     const [bff1] = await site.install(NGINX_CONFIG);
