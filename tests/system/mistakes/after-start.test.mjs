@@ -51,8 +51,8 @@ async function startAgents(site) {
 
 /** The example's block, with the site's port 80, and the certificate and the lines that the section asks for. */
 function siteBlock() {
-  // The site has a virtual address, so the section tells it not to copy the read timeout.
-  const directives = differences.spans.filter((name) => /^\w+_\w+$/.test(name) && name !== 'proxy_read_timeout');
+  // The site has a virtual address, so the section tells it not to copy the read timeout. It names error_page only to have it deleted.
+  const directives = differences.spans.filter((name) => /^\w+_\w+$/.test(name) && !['proxy_read_timeout', 'error_page'].includes(name));
   const copied = directives.flatMap((name) => BFF_BY_HAND.match(new RegExp(`^ *${name} .*\n`, 'm')) ?? []);
   return withCertificate(firstStep.code({ containing: SITE_FILE }), ...CERTIFICATE)
     .replace('listen 443', 'listen 80; $&')

@@ -9,7 +9,7 @@ import { eventually } from '../../support/wait.mjs';
 import { paste } from './first-page.mjs';
 import { replace, stepsOf } from './page.mjs';
 import { deployBff, installNginx, reconfigure } from './start-hosts.mjs';
-import { copyCertificate, copyErrorsFile, HTTPS_SITE, openShop, orderAfterCrash, readHttps, runSetup, serveHttps } from './start-https.mjs';
+import { copyCertificate, copyErrorsFile, HTTPS_SITE, onlyOn, openShop, orderAfterCrash, readHttps, runSetup, serveHttps } from './start-https.mjs';
 import { readerTest } from './start-reader.mjs';
 
 const https = readHttps();
@@ -96,6 +96,13 @@ async function assertVerdict(reader, customer, wrong, origin = HTTPS_SITE) {
 const spanIn = (title, start) => page.section(title).spans.find((span) => span.startsWith(start)) ?? assert.fail(`"${title}" has no "${start}"`);
 const withTwoOrigins = () => replace(https.bff, `site: '${HTTPS_SITE}'`, spanIn('A web page at two origins', 'site: '));
 
+/** The loop without its exit, which ends well although the first hosts report the others' headers. */
+async function repeatSetup(reader) {
+  const loop = replace(https.setupLoop, spanIn('If nginx adds CORS headers', '||'), '');
+  for (const name of ['bff-1', 'bff-2']) await reader.attempt(onlyOn(name, loop));
+  assert.match(await reader.paste(onlyOn('bff-3', loop)), /^nothing is wrong$/m);
+}
+
 const assertDoctorQuiet = (reader) => eventually(async () => assert.equal((await reader.paste(DOCTOR)).trim(), 'nothing is wrong'));
 
 const mergeTest = isNginxAtLeast('1.29.3') ? readerTest : (title) => test(title, { skip: 'this nginx is too old: run tests/run newest-nginx' });
@@ -116,7 +123,7 @@ describe('the checks of the API', SIDE_BY_SIDE, () => {
       assert.deepEqual([(await result).message, customer.timesApplied(id)], ['Network Error', 1]);
 
       await install(reader, addBelow(line, cured));
-      await runSetup(reader, https.setupLoop);
+      await repeatSetup(reader);
       assert.equal(await asOtherCaller(), 200);
       await assertDoctorQuiet(reader);
       await assertVerdict(reader, customer, []);
@@ -135,7 +142,7 @@ describe('the checks of the API', SIDE_BY_SIDE, () => {
     assert.deepEqual([(await result).status, customer.timesApplied(id)], [undefined, 0]);
 
     await install(reader, addBelow('location /api/ {', cors, merging));
-    await runSetup(reader, https.setupLoop);
+    await repeatSetup(reader);
     await assertDoctorQuiet(reader);
     await assertVerdict(reader, customer, []);
   });
