@@ -13,7 +13,7 @@ static uint32_t reserve_weight(struct glbp_group *group, const struct glbp_gatew
 {
     const struct glbp_member *member = glbp_member_find(group, gateway->node);
     if (glbp_has_flag(&member->report, GLBP_FLAG_HEALTHY | GLBP_FLAG_DRAINING) ||
-        member->probing.closed)
+        member->probing.closed || member->probing.host_gone)
         return 0;
     return member->report.panic_weight;
 }

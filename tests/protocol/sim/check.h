@@ -7,6 +7,8 @@
 
 /* What one host could know about another's gateway, from its own probes and its tables. */
 struct sim_evidence {
+    uint32_t unconnected; /* consecutive probes that found no host */
+    bool host_gone;       /* two of them did at some time */
     uint32_t failures;
     bool refused;
     bool answered;           /* some probe got a response */

@@ -121,6 +121,9 @@ static bool may_be_down(struct sim_check *check, struct sim_host *avg,
         return true; /* it may be from the state file, and not probed yet (rule R6) */
     if (evidence && evidence->failed && glbp_has_flag(&view.report, GLBP_FLAG_UNCHECKED))
         return true; /* only its new agent's checks can restore it (rule G4) */
+    if (evidence && evidence->host_gone && gateway->agent != GLBP_AGENT_LIVE &&
+        (gateway->reported_flags & GLBP_PROBED_HOST_GONE) != 0)
+        return true; /* only its agent can restore it (rule G23) */
     if (evidence && evidence->node_failures >= 2 && strcmp(evidence->failing_node, node) == 0)
         return true;
     return evidence && (evidence->refused || evidence->failures >= 2 ||
