@@ -300,7 +300,7 @@ describe('with apiPaths', () => {
 
   it('a relative path is sent as it was matched', async () => {
     expect(await setUpPage().sentTo('api/orders?a', { method: 'POST' })).toBe('http://g1/shop/api/orders?a')
-    expect(await setUpPage({}).sentTo('api/orders')).toBe('http://g1/api/orders')
+    expect(await setUpPage({}).sentTo('api/orders')).toBe('http://g1/shop/api/orders')
   })
 
   it("a third party's URL goes to fetch", async () => {

@@ -44,6 +44,18 @@ describe.each(TRANSPORTS)('with %s', (transport) => {
   })
 })
 
+it.each(TRANSPORTS)('with %s, a new token comes from the gateway that will receive it, although the page has moved', async (transport) => {
+  const { world, home, send, sentTo } = await visit(transport, { sharedSessions: false })
+  await send(TOKEN)
+  world.hosts.set(home, 'stall')
+  await send({}, 4000)
+  world.hosts.set(home, {})
+  await world.pass(3000)
+  world.calls.length = 0
+  for (const init of [{}, { method: 'POST' }, TOKEN]) await send(init, 100)
+  expect(sentTo().map((url) => url === home)).toEqual([false, true, true])
+})
+
 it("axios's option auth counts as an Authorization header", async () => {
   const auth = { username: 'alice', password: 'secret' }
   expect(await gatewaysUsed('axios', { sharedSessions: false }, ({ glbp }) => axios('/api', { auth, adapter: glbpAdapter(glbp) }))).toBe(1)

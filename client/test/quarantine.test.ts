@@ -211,6 +211,65 @@ it.each(['before a sleep', 'while the browser was offline'])('polls that have fa
   expect([await user.send(POST), user.callsToOld]).toEqual([200, []])
 })
 
+it.each([[500, 3000], [6000, 30]])('a device that wakes without a network for %i ms ends at the new hosts, if the agent takes %i ms', async (ms, agentMs) => {
+  for (const seed of SEEDS) {
+    const user = await User.after(seed)
+    user.world.hosts.clear()
+    user.comeBack('a tab whose device has slept')
+    await user.send({}, ms)
+    user.replaceHosts(agentMs)
+    user.serve([AGENT], NEW, 2000, agentMs)
+    await user.world.pass(20_000)
+    expect([await user.send(POST), NEW.includes(String(user.sentTo.at(-1)))]).toEqual([200, true])
+  }
+})
+
+it.each([['POST', 'down'], ['POST', 'stall'], ['PUT', 'stall']] as const)('a %s is not lost at the only entry of gateways, if that is %s', async (method, fault) => {
+  const user = await User.after(1, { gateways: [STATIC] })
+  await user.world.pass(10_000)
+  user.world.hosts.set(STATIC, fault)
+  user.comeBack('a tab that is shown again')
+  expect(await user.send({ method }, 1000)).toBe(200)
+})
+
+it('a read that is in flight during a sleep is retried at the new hosts', async () => {
+  for (const seed of SEEDS) {
+    const user = await User.after(seed)
+    user.replaceHosts(1000)
+    user.world.hosts.set(user.glbp.pick().url, 'down')
+    const outcome = user.send({}, 2000)
+    user.comeBack('a tab whose device has slept')
+    expect([await outcome, user.callsToOld]).toEqual([200, []])
+  }
+})
+
+it('a second window stops waiting for silent agents as soon as the first', async () => {
+  const user = await User.after(1)
+  const agents = [AGENT, ...NEW]
+  for (let windows = 0; windows < 2; windows++) user.glbp = user.load({ agents: agents.map((url) => `${url}/pool/web`) })
+  await user.world.pass(1000)
+  for (const host of agents) user.world.hosts.set(host, 'stall')
+  user.comeBack('a tab whose device has slept')
+  expect(await user.send(POST, 13_000)).toBe(200)
+})
+
+it.each([[OLD.slice(1, 2)], [[]]])('a closing tab sends its keepalive request only to the host of a configured agent: %j', async (hosts) => {
+  const user = await User.after(1, { agents: [AGENT, ...hosts].map((url) => `${url}/pool/web`) })
+  user.comeBack('a hidden tab')
+  user.glbp.pick()
+  Object.assign(user.tab.window, { event: new Event('pagehide') })
+  const outcome = user.send({ ...POST, keepalive: true }, 0)
+  expect(user.sentTo).toEqual(hosts)
+  await outcome
+})
+
+it("pick returns a snapshot's gateway although the browser's clock is an hour ahead", async () => {
+  const user = await User.after(1)
+  const snapshot = user.glbp.snapshot()
+  user.comeBack('a new page', 3_600_000)
+  expect(OLD).toContain(user.load({ snapshot }).pick().url)
+})
+
 it('an open page never waits while all agents are down for half an hour', async () => {
   const user = await User.after(1)
   for (const host of [AGENT, ...OLD]) user.world.hosts.set(host, ({ path }) => (path.startsWith('/pool') ? 'stall' : {}))

@@ -10,8 +10,6 @@ interface Outage {
   polls: number
   /** When the latest one failed, in Unix ms. */
   at: number
-  /** Resolves when the first one can get no late response any more. */
-  readonly lateResponses: Promise<unknown>
   /** The agents are down, and not merely slow. */
   isCertain: boolean
 }
@@ -33,9 +31,14 @@ export class Quarantine {
     return this.#servedAt
   }
 
+  /** No agent has served the pool lately. It is still used while the agents are down. */
+  get isPoolOld(): boolean {
+    return this.#wall() - this.#servedAt > OWNED_MS
+  }
+
   /** A returning user's request waits for the pool meanwhile, unless the options name a gateway for it. */
   get isActive(): boolean {
-    return this.isPossible && this.#wall() - this.#servedAt > OWNED_MS && !this.#currentOutage?.isCertain
+    return this.isPossible && this.isPoolOld && !this.#currentOutage?.isCertain
   }
 
   served(at = this.#wall()): void {
@@ -50,14 +53,14 @@ export class Quarantine {
 
   /**
    * While the agents are down, the old pool is the best that the client has.
-   * @param lateResponses resolves when all requests of this poll have ended.
+   * @param lateResponses resolves when all requests of the failed polls have ended.
    * @returns whether this failure has ended the quarantine.
    */
   async pollFailed(lateResponses: Promise<unknown>): Promise<boolean> {
-    const outage = (this.#outage = this.#currentOutage ?? { polls: 0, at: 0, lateResponses, isCertain: false })
+    const outage = (this.#outage = this.#currentOutage ?? { polls: 0, at: 0, isCertain: false })
     outage.at = this.#wall()
     if (++outage.polls < FAILED_POLLS) return false
-    await outage.lateResponses
+    await lateResponses
     const wasActive = this.isActive
     outage.isCertain = true
     return wasActive && !this.isActive

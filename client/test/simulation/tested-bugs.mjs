@@ -92,7 +92,7 @@ export const TESTED_BUGS = {
   retryRefused: { file: 'request/exchange.ts', right: 'this.#isMisleading(winner)', wrong: 'false', tests: ['retried-writes', 'rejects after'] },
   retryOutOfRotation: { file: 'request/exchange.ts', right: 'return working ?', wrong: 'return false ?', tests: ['retried-writes', 'retried in rotation'] },
   writeOutOfRotation: { file: 'request/routing.ts', right: ' || this.#awaitsRotation(member)', wrong: '', tests: ['retried-writes', 'follows a failure'] },
-  quarantineSlowAgent: { file: 'pool/quarantine.ts', right: 'await outage.lateResponses', wrong: '', tests: ['quarantine', 'takes 11000 ms'] },
+  quarantineSlowAgent: { file: 'pool/quarantine.ts', right: 'await lateResponses', wrong: '', tests: ['quarantine', 'takes 11000 ms'] },
   quarantineSpares: { file: 'gateways/registry.ts', right: '!this.isWithheld(member) && ', wrong: '', tests: ['quarantine', 'fall back'] },
   quarantineSession: { file: 'gateways/sessions.ts', right: 'registry.isWithheld(holder)', wrong: 'false', tests: ['quarantine', 'to staging'] },
   stopUnstarted: { file: 'client.ts', right: 'this.#starts = Math.max(', wrong: 'if (!this.#starts) return; this.#starts = Math.max(', tests: ['stop', 'ends the probes'] },
