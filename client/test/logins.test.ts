@@ -2,8 +2,8 @@
 import axios from 'axios'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { glbpAdapter } from '../src/axios/index.js'
-import type { GlbpInit, GlbpOptions } from '../src/index.js'
-import { TRANSPORTS, visit, type Transport, type Visit } from './support/visitor.js'
+import { createGlbp, type GlbpInit, type GlbpOptions } from '../src/index.js'
+import { request, TRANSPORTS, visit, type Transport, type Visit } from './support/visitor.js'
 
 afterEach(() => {
   vi.clearAllTimers()
@@ -45,7 +45,7 @@ describe.each(TRANSPORTS)('with %s', (transport) => {
 })
 
 it.each(TRANSPORTS)('with %s, a new token comes from the gateway that will receive it, although the page has moved', async (transport) => {
-  const { world, home, send, sentTo } = await visit(transport, { sharedSessions: false })
+  const { world, glbp, home, send, sentTo } = await visit(transport, { sharedSessions: false })
   await send(TOKEN)
   world.hosts.set(home, 'stall')
   await send({}, 4000)
@@ -53,7 +53,11 @@ it.each(TRANSPORTS)('with %s, a new token comes from the gateway that will recei
   await world.pass(3000)
   world.calls.length = 0
   for (const init of [{}, { method: 'POST' }, TOKEN]) await send(init, 100)
-  expect(sentTo().map((url) => url === home)).toEqual([false, true, true])
+  glbp.stop()
+  const reloaded = createGlbp(world.options({ sharedSessions: false }))
+  reloaded.start()
+  await Promise.all([request(reloaded, transport, { method: 'POST' }), world.pass(100)])
+  expect(sentTo().map((url) => url === home)).toEqual([false, true, true, true])
 })
 
 it("axios's option auth counts as an Authorization header", async () => {

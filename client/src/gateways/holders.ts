@@ -21,12 +21,25 @@ export class Holders {
   readonly #core: Core
   readonly #urls = new Map<string, string>()
   readonly #item: DurableItem | undefined
+  readonly #tokensItem: DurableItem | undefined
+  #hasSeenToken = false
 
   constructor(core: Core) {
     const { storageKey } = core.options
     this.#core = core
     this.#item = storageKey === false ? undefined : new DurableItem(core, `${storageKey} holder`)
+    this.#tokensItem = storageKey === false ? undefined : new DurableItem(core, `${storageKey} tokens`)
     this.inherited = this.storedUrls(BROWSER_SESSION)
+  }
+
+  /** Whether the browser's session has had a request with a token, in this page or another. */
+  get hasTokens(): boolean {
+    return this.#hasSeenToken || this.#tokensItem?.read() !== undefined
+  }
+
+  noteToken(): void {
+    if (!this.#hasSeenToken) this.#tokensItem?.write('1')
+    this.#hasSeenToken = true
   }
 
   /**

@@ -2,12 +2,14 @@
 
 /**
  * A user returns after ten minutes to an app without `gateways`, and the timeout has no room for the request to the agent.
- * @type {(harm: string, request: string) => import('./prices.mjs').AcceptedHarm}
+ * @type {(harm: string, step: string) => import('./prices.mjs').AcceptedHarm}
  */
-const afterWaitForPool = (harm, request) => ({
+const afterWaitForPool = (harm, step) => ({
   harm,
-  when: ({ setup, steps }) => !setup.staticList && steps.includes('wait 600000') && (setup.timeout ?? setup.axios?.timeout) < 10 * setup.roundTripMs,
-  story: { seed: 1, setup: { http: 2, roundTripMs: 300, timeout: 2000 }, steps: ['open A', 'wait 3000', 'close A', 'wait 600000', 'open A', request] },
+  when: ({ setup, steps, request: { tab, from, attempts } }) =>
+    !setup.staticList && steps.includes('wait 600000') && (setup.timeout ?? setup.axios?.timeout) < 10 * setup.roundTripMs
+    && tab.pools.some(({ at }) => at > from && at <= attempts[0].from),
+  story: { seed: 1, setup: { http: 2, roundTripMs: 300, timeout: 2000 }, steps: ['open A', 'wait 3000', 'close A', 'wait 600000', 'open A', step] },
   source: 'client/src/pool/quarantine.ts',
   reason: "A returning user's request waits for the pool meanwhile",
   page: 'docs/client.md',
