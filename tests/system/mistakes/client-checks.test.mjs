@@ -7,6 +7,8 @@ import { changesNothing, fails, firewall, meetsPrerequisites, refuses, RELOAD, r
 
 const ALLOW = `add_header Access-Control-Allow-Origin ${PAGE} always;`;
 const OTHER_SITE = 'server { listen 443 ssl; server_name blog.example.com; ssl_certificate site.pem; ssl_certificate_key site.pem;';
+const CLOSED = 'location /ops/ { if ($public) { return 404; } }';
+const WOULD_OPEN = /^problem: "(if|map) .*: this treats the hosts' names differently .* would be open at bff-1\.shop\.example\.com/m;
 
 /** [options, problem…] */
 const BAD_OPTIONS = [
@@ -43,6 +45,10 @@ const REFUSED = [
   [siteFile({ api: 'proxy_hide_header ETag;' }), /"proxy_hide_header ETag" .*: add "proxy_hide_header GLBP-Unsent;"/],
   [siteFile({ server: ALLOW }), /would get this header twice.* "proxy_hide_header Access-Control-Allow-Origin;"/],
   [siteFile({ api: 'add_header Access-Control-Allow-Credentials true;' }), /would get this header twice.* "proxy_hide_header Access-Control-Allow-Credentials;"/],
+  [siteFile({ server: 'location /ops/ { if ($host = shop.example.com) { return 404; } }' }), WOULD_OPEN],
+  [siteFile({ api: 'if ( $http_host ~* "^(www\\.)?shop\\." ) { return 403; }' }), WOULD_OPEN],
+  [siteFile({ server: `set $public 1; if ($host != shop.example.com) { set $public 0; } ${CLOSED}` }), WOULD_OPEN],
+  [siteFile({ http: 'map $host $public { shop.example.com 1; }', server: CLOSED }), WOULD_OPEN],
   [siteFile({ pass: 'http://127.0.0.1:4000' }), /http:\/\/127\.0\.0\.1:4000\/health does not respond/],
 ];
 
@@ -53,6 +59,7 @@ const NOTED = [
   [{ server: 'mirror /copy;' }, NO_RETRY],
   [{ http: 'proxy_intercept_errors on;' }, NO_RETRY],
   [{ api: 'try_files $uri =404;' }, NO_RETRY],
+  [{ api: 'auth_request /login; error_page 401 = @guest;', server: 'location @guest { return 200; }' }, NO_RETRY],
   [{ api: 'error_page 502 = @backup;', server: 'location @backup { proxy_pass http://10.0.0.2:3000; }' }, NO_RETRY],
   [{ http: 'upstream bff { server 10.0.0.2:3000; server 127.0.0.1:3000; }', pass: 'http://bff' }, /"upstream bff" .*: this leads to other hosts/],
   [{ http: 'upstream bff { server 127.0.0.1:3000; keepalive 8; }', pass: 'http://bff' }, /add "keepalive_requests 1;"/],
@@ -64,6 +71,9 @@ const NOTED = [
 
 /** Layouts that resemble those above, and are in order. */
 const ACCEPTED = [
+  { server: 'if ($host = www.shop.example.com) { return 301 /; } location /ops/ { if ($host ~ (^|[.])shop.example.com$) { return 404; } }' },
+  { http: 'map $host $public { hostnames; .shop.example.com 1; } map $host $public_blog { shop.example.com 1; }', server: CLOSED },
+  { http: `${OTHER_SITE} if ($host = shop.example.com) { return 301 /; } }`, api: 'auth_request /login; error_page 404 /404.html;' },
   { http: `${OTHER_SITE} mirror /copy; ${ALLOW} location / { proxy_pass http://localhost:4000; } }` },
   { server: 'mirror /copy; proxy_intercept_errors on;', api: 'mirror off; proxy_intercept_errors off;' },
   { http: 'error_page 404 /404.html;', server: 'error_page 502 = @sorry; location @sorry { return 503; }' },
@@ -85,6 +95,15 @@ describe('glbpd-setup --client', SIDE_BY_SIDE, () => {
   clientTrial('refuses a wrong command line', {}, async ([host]) => {
     for (const [options, ...problems] of BAD_OPTIONS) await refuses(host, options, ...problems);
     await meetsPrerequisites(host, { site: 'https://Shop.example.com:443/', hosts: 'BFF-1, bff-2.shop.example.com,bff-1' });
+  });
+
+  clientTrial('takes a key that was saved on Windows', {}, async ([host, other], site) => {
+    const text = `\uFEFF${site.key.toUpperCase()}\r\n`;
+    await succeeds(host, { key: site.share('utf-8.key', text) });
+    await succeeds(other, { key: site.share('utf-16.key', Buffer.from(text, 'utf16le')) }, READY);
+    assert.equal(await other.root.run('cat /etc/glbpd/key'), `${site.key}\n`);
+    await host.root.run('cat /run/logs/utf-8.key >/etc/glbpd/key');
+    await meetsPrerequisites(host);
   });
 
   clientTrial('refuses a site that its includes would harm', {}, async ([host]) => {

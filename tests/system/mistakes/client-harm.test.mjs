@@ -43,7 +43,7 @@ describe('glbpd-setup --client', SIDE_BY_SIDE, () => {
     layout: {
       http: `geo $inside { 192.0.2.0/24 1; } add_header Strict-Transport-Security max-age=9 always;
         server { listen 443 ssl default_server; server_name blog.example.com; ${TLS} location / { return 200 "blog $host"; } }`,
-      server: `error_page 500 502 503 504 /50x.html; location = /50x.html { return 200 sorry; } client_max_body_size 1k;
+      server: `error_page 500 502 503 504 /50x.html; location = /50x.html { return 200 sorry; } client_max_body_size 1k; recursive_error_pages on;
         location = /health { return 200 own; }
         location /api/geo/ { ${PASS}; if ($inside = "") { return 403; } }
         location /api/admin/ { ${PASS}; allow 192.0.2.0/24; deny all; }
