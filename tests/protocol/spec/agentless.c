@@ -305,6 +305,36 @@ START_TEST(g23_a_bff_that_restarts_without_its_agent_returns)
 }
 END_TEST
 
+/* The gateway has long run without its agent. Then probes find no host for `duration_ms`, and the
+ * next one passes. */
+static void interrupt_probes_of_a(uint64_t duration_ms)
+{
+    stop_agent_with_check();
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
+    wait_ms(10 * (uint64_t)HOLD);
+    probe_finds_no_host("a");
+    wait_ms(duration_ms);
+    probe_finds_no_host("a");
+    wait_ms(0);
+    ck_assert_uint_eq(weight_of("a"), 0);
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
+    wait_ms(0);
+}
+
+START_TEST(g23_a_gateway_without_an_agent_returns_after_a_short_network_fault)
+{
+    interrupt_probes_of_a(9000);
+    ck_assert_uint_eq(weight_of("a"), 100);
+}
+END_TEST
+
+START_TEST(g23_a_host_that_goes_long_after_its_agent_stays_out)
+{
+    interrupt_probes_of_a(10000);
+    ck_assert_uint_eq(weight_of("a"), 0);
+}
+END_TEST
+
 START_TEST(g23_panic_mode_does_not_use_a_host_that_was_gone)
 {
     fixture.config.panic_threshold = 100;
@@ -509,6 +539,8 @@ TCase *agentless_case(void)
     tcase_add_loop_test(tcase, g23_no_probe_restores_a_gateway_whose_host_was_gone, 0, 2);
     tcase_add_test(tcase, g23_the_agent_restores_such_a_gateway_for_good);
     tcase_add_loop_test(tcase, g23_a_bff_that_restarts_without_its_agent_returns, 0, 3);
+    tcase_add_test(tcase, g23_a_gateway_without_an_agent_returns_after_a_short_network_fault);
+    tcase_add_test(tcase, g23_a_host_that_goes_long_after_its_agent_stays_out);
     tcase_add_test(tcase, g23_panic_mode_does_not_use_a_host_that_was_gone);
     tcase_add_loop_test(tcase, g23_the_next_leader_knows_whether_the_host_was_gone, 0, 2);
     return tcase;
