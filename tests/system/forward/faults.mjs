@@ -119,6 +119,11 @@ export const cases = [
       const [host, observer] = site.hosts;
       await powerCut(site, t, host);
       await host.boot(['app']);
+      await site.oneHolderEach();
+      await gatewayIs(observer, host, 'down'); // only its agent can restore it (rule G23)
+      host.start('agent');
+      await gatewayIs(observer, host, 'active');
+      await host.stop('agent', 'SIGKILL');
       await gatewayIs(observer, host, 'suspect');
       await site.oneHolderEach();
       host.start('agent');
