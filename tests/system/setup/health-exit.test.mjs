@@ -74,6 +74,19 @@ describe('SIGTERM', SIDE_BY_SIDE, () => {
     assert.equal(order, 'data: done');
   });
 
+  test('an endless stream delays the exit only for a while, and a short download finishes', async (t) => {
+    const source = APPS.Express(`app.get('/feed', (request, response) => response.type('application/x-ndjson').write('{}'))
+      app.get('/download', (request, response) => {
+        response.write('first ')
+        takeOrder().then(() => response.end('last'))
+      })`);
+    const { order, exit } = await stopDuringOrder(t, source, async (url) => {
+      (await fetch(`${url}/feed`)).text().catch(() => undefined);
+      return (await fetch(`${url}/download`)).text();
+    });
+    assert.deepEqual([order, exit.code], ['first last', 0]);
+  });
+
   test('an idle second server does not end the process during a POST at the first', async (t) => {
     const source = `${APPS.Express()}\nglbpGateway(app.listen(0, '127.0.0.1'), { site, exitOnSigterm: true })`;
     const { order, exit } = await stopDuringOrder(t, source, post);
