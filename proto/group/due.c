@@ -46,6 +46,11 @@ void glbp_due_change(struct glbp_group *group)
     group->due.members = group->due.table = group->due.probes = true;
 }
 
+void glbp_due_probes(struct glbp_group *group)
+{
+    group->due.probes = true;
+}
+
 bool glbp_due_take(bool *due)
 {
     bool was = *due;

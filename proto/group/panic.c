@@ -57,8 +57,3 @@ void glbp_panic_list_fallback(struct glbp_group *group)
         if (draft->gateways[i].state == GLBP_GATEWAY_DOWN)
             draft->gateways[i].withheld_weight = reserve_weight(group, &draft->gateways[i]);
 }
-
-bool glbp_panic_needs_reserve(const struct glbp_group *group)
-{
-    return group->config.panic_threshold > 0 || (group->table.head.flags & GLBP_HEAD_DEGRADED) != 0;
-}

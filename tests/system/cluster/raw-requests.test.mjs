@@ -47,7 +47,7 @@ function testServer(secure) {
     const { cert: certificate, key } = makeCertificate(join(dir, 'tls'), 'localhost');
     // Over TLS, the requests that are sent byte by byte can take half a minute.
     const limits = { header_ms: 300000, idle_ms: 300000 };
-    const http = { limits, ...(secure && { tls: { certificate, key }, cors: ['https://*.example.com'] }) };
+    const http = { limits, exports: true, ...(secure && { tls: { certificate, key }, cors: ['https://*.example.com'] }) };
     server = { ...await startSingleAgent(GLBPD, dir, http), secure };
   });
 
