@@ -425,14 +425,16 @@ START_TEST(check_config_reads_a_file_without_an_agent)
     char words[256];
     snprintf(words, sizeof(words), "-s /nowhere check-config %s", path);
     FILE *file = fopen(path, "w");
-    fputs("{\"node\": \"bff-7\", \"groups\": [{\"name\": \"web\", \"id\": 10, "
+    fputs("{\"node\": \"bff-7\", \"auth\": {\"keys\": []}, "
+          "\"groups\": [{\"name\": \"web\", \"id\": 10, "
           "\"url\": \"http://127.0.0.1:3000\"}]}",
           file);
     fclose(file);
     ck_assert_msg(run(words) == 0, "%s", output);
     ck_assert_ptr_nonnull(strstr(output, "configuration is valid; node bff-7, 1 group\n"));
     file = fopen(path, "w");
-    fputs("{\"groups\": [{\"name\": \"web\", \"checks\": [{\"exec\": [\"/nowhere/check\"]}]}]}",
+    fputs("{\"auth\": {\"keys\": []}, "
+          "\"groups\": [{\"name\": \"web\", \"checks\": [{\"exec\": [\"/nowhere/check\"]}]}]}",
           file);
     fclose(file);
     ck_assert_msg(run(words) == 0, "%s", output);
