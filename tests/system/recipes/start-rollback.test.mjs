@@ -14,10 +14,14 @@ const DEPLOY = readPage('docs/deploys.md').intro.code({ language: 'sh', containi
 const LAST_RELEASE = RELEASES.at(-1);
 const QUEUE_MS = 1000;
 
-/** A release that delays every response by the time in a file that all hosts share. */
-const BAD_RELEASE = replace(https.bff, 'express()\n', `express()
-app.use(async (request, response, next) => setTimeout(next, Number(await files.readFile('/run/logs/delay'))))
-`);
+/** A release that delays every response by the time in a file that all hosts share. No middleware reaches /health, so the server delays that. */
+const BAD_RELEASE = `${replace(https.bff, 'express()\n', `express()
+const delay = async (next) => setTimeout(next, Number(await files.readFile('/run/logs/delay')))
+app.use((request, response, next) => delay(next))
+`)}
+const emit = server.emit.bind(server)
+server.emit = (event, ...values) => (event === 'request' && values[0].url === '/health' ? delay(() => emit(event, ...values)) : emit(event, ...values))
+`;
 
 const statusOf = async (host) => JSON.parse(await host.root.run('glbpctl status --json'));
 const poolOf = async (host) => JSON.parse(await host.root.run('glbpctl pool web --json'));
