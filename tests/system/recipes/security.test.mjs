@@ -75,13 +75,6 @@ test('Security', { timeout: 180_000 }, async (t) => {
     await assert.rejects(visitWith(bff2, replace(https.allowLine, 'example.com', 'example.org')), /\ballow\b/);
   });
 
-  await t.test('only the admin address reveals the private addresses', async () => {
-    await assertAddressesHidden(reader);
-    const status = await bff2.root.run('curl -s -o /dev/null -w "%{http_code}" "http://127.0.0.1:8080/nginx/web?addresses"');
-    assert.equal(status, '404');
-    await eventually(async () => assert.match(await bff2.root.run('curl -sSf "http://127.0.0.1:8081/nginx/web?addresses"'), /10\.0\.0\.1:443/));
-  });
-
   await t.test('doctor accepts the URL that the guide and the runbook give it', async () => {
     const command = readPage('docs/guide.md').section('What doctor checks').code();
     assert.equal(readPage('docs/runbook.md').intro.code({ language: 'sh' }), command);
@@ -106,5 +99,14 @@ test('Security', { timeout: 180_000 }, async (t) => {
     await bff3.root.save(oldFile, '/etc/glbpd/gateway.json');
     await bff3.root.run('glbpctl reload');
     await eventually(async () => assert.match((await bff1.root.attempt('glbpctl doctor')).output, /datagrams from 10\.0\.0\.3 are rejected/));
+  });
+
+  // This comes last, because doctor reports the refused export.
+  await t.test('only the admin address reveals the private addresses', async () => {
+    await assertAddressesHidden(reader);
+    const status = await bff2.root.run('curl -s -o /dev/null -w "%{http_code}" "http://127.0.0.1:8080/nginx/web?addresses"');
+    assert.equal(status, '404');
+    await eventually(async () => assert.match(await bff2.root.run('glbpctl status --json'), /export_refused/));
+    await eventually(async () => assert.match(await bff2.root.run('curl -sSf "http://127.0.0.1:8081/nginx/web?addresses"'), /10\.0\.0\.1:443/));
   });
 });
