@@ -57,6 +57,11 @@ for (const [i, { text }] of JSON.parse(readFileSync(join(GOLDEN, 'config-forms.j
   put('config', `form-${i}`, text);
 put('config', 'variables', '{"node":"${BREAK}${LATIN}"}');
 put('config', 'many-errors', JSON.stringify(Object.fromEntries(Array.from({ length: 60 }, (_, i) => [`unknown${i}`, i]))));
+put('config', 'time-with-fraction', '{"auth":{"keys":[{"id":1,"file":"/proc/self/fd/200/good","accept_until":"2030-01-01T00:00:00.250+01:00"}]}}');
+put('config', 'each-kind-of-check', JSON.stringify({
+  auth: { keys: [] },
+  groups: [{ name: 'web', checks: [{ file: '/run/out' }, { url: 'http://localhost/', unix: '/run/bff' }, 'tcp://127.0.0.1:5432', { exec: ['/bin/true'] }] }],
+}));
 put('config', 'no-keys', '{"auth":{}}');
 put('config', 'load-file', Buffer.concat([Buffer.from('load\n'), configs[0][1]]));
 const whole = '{"node":"a","cluster":"c","state_dir":"/s","control":"/c","log":{"level":"debug"},'
