@@ -82,7 +82,7 @@ export const TESTED_BUGS = {
   readmitActive: {
     file: 'gateways/choice.ts', right: '? this.ranking.favourite', wrong: '? this.readmission.choice ?? this.ranking.favourite', tests: ['readmission', 'own sockets'],
   },
-  readmitPick: { file: 'client.ts', right: 'sessionOf(key))', wrong: 'sessionOf(key)) && this.choice.pickFirst(key, Infinity)', tests: ['readmission', 'own sockets'] },
+  readmitPick: { file: 'client.ts', right: 'this.choice.pick(session)', wrong: 'this.choice.pickFirst(session, Infinity)', tests: ['readmission', 'own sockets'] },
   drainedProbed: { file: 'gateways/schedule.ts', right: 'hasUndrained && member.isDrained', wrong: 'false', tests: ['drained-probes', 'every 30 s'] },
   drainedClosing: { file: 'gateways/member.ts', right: ' || this.isTakenOut', wrong: '', tests: ['drained-probes', 'shutting down'] },
   drainedQueue: { file: 'gateways/member.ts', right: ' && (this.entry.alive || this.isTakenOut)', wrong: '', tests: ['drained-probes', 'with a latency'] },
