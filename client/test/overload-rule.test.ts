@@ -1,7 +1,7 @@
 // When the pool counts as overloaded, and which gateways that includes.
 import { describe, expect, it } from 'vitest'
 import { RecentLoad, type Measured } from '../src/gateways/load.js'
-import { Overload } from '../src/gateways/overload.js'
+import { Overload } from '../src/choice/overload.js'
 import { down, measured } from './support/measured.js'
 
 const withEntry = (signs: Measured, entry: Partial<Measured['entry']>): Measured => ({ ...signs, entry: { ...signs.entry, ...entry } })

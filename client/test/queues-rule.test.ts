@@ -1,7 +1,7 @@
 // When a site counts as busy, and what follows for each gateway.
 import { describe, expect, it } from 'vitest'
 import { RecentLoad, type Measured } from '../src/gateways/load.js'
-import { Queues } from '../src/gateways/queues.js'
+import { Queues } from '../src/choice/queues.js'
 import { measured as gateway } from './support/measured.js'
 
 const QUIET = gateway(2, 60, 60)

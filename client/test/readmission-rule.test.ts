@@ -1,7 +1,7 @@
 // When a late reply readmits a gateway. readmission.test.ts tests what a page then does.
 import { describe, expect, it } from 'vitest'
 import { Evidence, observe, type GatewayEvent } from '../src/gateways/evidence.js'
-import { readmittedQueueMs, type Applicant, type Facts } from '../src/gateways/readmission.js'
+import { readmittedQueueMs, type Applicant, type Facts } from '../src/choice/readmission.js'
 import { measured } from './support/measured.js'
 
 const NOW = 100_000

@@ -1,10 +1,10 @@
 import { Budget } from '../budget.js'
+import type { Choice } from '../choice/choice.js'
 import type { Core } from '../core.js'
 import { isHidden } from '../env.js'
+import { sortByRank } from '../order.js'
 import { jitter, Timer } from '../time.js'
-import type { Choice } from './choice.js'
 import type { Member } from './member.js'
-import { sortByRank } from './order.js'
 
 const INTERVAL_MS = 5000
 /** Gateways probed per interval: the one in use, and two alternatives. */

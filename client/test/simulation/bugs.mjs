@@ -29,11 +29,11 @@ const BUGS = {
   },
   connectionsLeave: { file: 'live/connection.ts', right: 'DRAIN_MS = 2000', wrong: 'DRAIN_MS = 60_000' },
   connectionsStay: { file: 'live/connection.ts', right: 'REFUSAL_MS = 30_000', wrong: 'REFUSAL_MS = 0' },
-  drainRemembered: { file: 'gateways/ranking.ts', right: 'weight === 0 && !(', wrong: 'false && !(' },
+  drainRemembered: { file: 'choice/ranking.ts', right: 'weight === 0 && !(', wrong: 'false && !(' },
   majority: { file: 'pool/follow.ts', right: '|| !pool.majority', wrong: '' },
   recovery: { file: 'live/socket.ts', right: 'this.reconnect()', wrong: 'this.end()' },
   stop: { file: 'client.ts', right: 'this.prober.stop()', wrong: '' },
-  expect: { file: 'gateways/holders.ts', right: 'key === BROWSER_SESSION ? this.#item', wrong: 'false ? this.#item' },
+  expect: { file: 'choice/holders.ts', right: 'key === BROWSER_SESSION ? this.#item', wrong: 'false ? this.#item' },
 }
 
 const stories = [...seeds().map(randomStory), ...Object.keys(FIXED_STORIES).flatMap(fixedStories)]

@@ -7,7 +7,7 @@ const CLIENT = fileURLToPath(new URL('../..', import.meta.url))
 /** @typedef {{ file: string, right: string, wrong: string, tests: [file: string, name: string] }} TestedBug */
 
 /** @type {(right: string, wrong: string, name: string, testFile?: string) => TestedBug} */
-const inReadmission = (right, wrong, name, testFile = 'readmission') => ({ file: 'gateways/readmission.ts', right, wrong, tests: [testFile, name] })
+const inReadmission = (right, wrong, name, testFile = 'readmission') => ({ file: 'choice/readmission.ts', right, wrong, tests: [testFile, name] })
 
 /** @type {(right: string, wrong: string, name: string, testFile: string) => TestedBug} */
 const inLoad = (right, wrong, name, testFile) => ({ file: 'gateways/load.ts', right, wrong, tests: [testFile, name] })
@@ -31,29 +31,29 @@ export const TESTED_BUGS = {
   loneMissedPoll: { file: 'pool/accept.ts', right: 'outranks(rival, best)', wrong: 'false', tests: ['lone', 'a missed poll'] },
   loneDrain: { file: 'gateways/registry.ts', right: ' && !degraded', wrong: '', tests: ['lone', 'that is drained'] },
   loneGrace: { file: 'gateways/registry.ts', right: 'member, this.#env.now())', wrong: 'member, -Infinity)', tests: ['lone', 'a hang of 3 s'] },
-  loneSession: { file: 'gateways/sessions.ts', right: ' || isOtherLoneHost', wrong: '', tests: ['lone', 'never back'] },
-  loneOwnHost: { file: 'gateways/sessions.ts', right: ' && pool.avg !== id', wrong: '', tests: ['lone', 'another URL'] },
+  loneSession: { file: 'choice/sessions.ts', right: ' || isOtherLoneHost', wrong: '', tests: ['lone', 'never back'] },
+  loneOwnHost: { file: 'choice/sessions.ts', right: ' && pool.avg !== id', wrong: '', tests: ['lone', 'another URL'] },
   loneBeforeCluster: { file: 'pool/accept.ts', right: ' && best.lone', wrong: '', tests: ['lone', "a cluster's newer pool"] },
   timeoutInBytes: { file: 'request/capture.ts', right: 'lengthOf(body) <=', wrong: 'sizeOf(body) <=', tests: ['body-timeouts', 'Chinese'] },
-  overloadCopy: { file: 'gateways/ranking.ts', right: '[...tried].some((member) => this.isOverloaded(member))', wrong: 'false', tests: ['overload', 'copies no'] },
-  overloadHome: { file: 'gateways/ranking.ts', right: 'this.#overload.includes(first)', wrong: 'false', tests: ['overload', 'returns'] },
+  overloadCopy: { file: 'choice/ranking.ts', right: '[...tried].some((member) => this.isOverloaded(member))', wrong: 'false', tests: ['overload', 'copies no'] },
+  overloadHome: { file: 'choice/ranking.ts', right: 'this.#overload.includes(first)', wrong: 'false', tests: ['overload', 'returns'] },
   overloadDrain: { file: 'gateways/member.ts', right: 'this.entry.latency === null', wrong: 'false', tests: ['overload', 'loses its latency'] },
-  overloadVerdict: { file: 'gateways/ranking.ts', right: 'member.isDown && !isOverloaded', wrong: 'member.isDown', tests: ['overload', 'returns'] },
+  overloadVerdict: { file: 'choice/ranking.ts', right: 'member.isDown && !isOverloaded', wrong: 'member.isDown', tests: ['overload', 'returns'] },
   overloadDead: { file: 'gateways/monitor.ts', right: 'this.#host.isOverloaded(member)', wrong: 'false', tests: ['overload', 'for dead'] },
   overloadSession: { file: 'client.ts', right: 'this.choice.sessions.followOverload()', wrong: '', tests: ['overload', 'keeps its session'] },
-  overloadReturn: { file: 'gateways/sessions.ts', right: 'usual?.entry.alive && usual.passesProbes', wrong: 'false', tests: ['overload', 'session back'] },
-  overloadLateReturn: { file: 'gateways/sessions.ts', right: 'usual.waitRestartedAt', wrong: 'Infinity', tests: ['overload', 'session back'] },
-  overloadEarlyReturn: { file: 'gateways/sessions.ts', right: 'usual.waitRestartedAt', wrong: '-Infinity', tests: ['overload', 'a deploy has moved'] },
+  overloadReturn: { file: 'choice/sessions.ts', right: 'usual?.entry.alive && usual.passesProbes', wrong: 'false', tests: ['overload', 'session back'] },
+  overloadLateReturn: { file: 'choice/sessions.ts', right: 'usual.waitRestartedAt', wrong: 'Infinity', tests: ['overload', 'session back'] },
+  overloadEarlyReturn: { file: 'choice/sessions.ts', right: 'usual.waitRestartedAt', wrong: '-Infinity', tests: ['overload', 'a deploy has moved'] },
   overloadLive: { file: 'live/connection.ts', right: ' || choice.ranking.isOverloaded(member)', wrong: '', tests: ['overload', 'keeps its live'] },
-  queueHome: { file: 'gateways/ranking.ts', right: 'this.#load.isSiteBusy', wrong: 'false', tests: ['queues', 'returns at once'] },
-  queueWeight: { file: 'gateways/ranking.ts', right: 'this.#queues.factorOf(member)', wrong: '1', tests: ['queues', 'moves a few'] },
+  queueHome: { file: 'choice/ranking.ts', right: 'this.#load.isSiteBusy', wrong: 'false', tests: ['queues', 'returns at once'] },
+  queueWeight: { file: 'choice/ranking.ts', right: 'this.#queues.factorOf(member)', wrong: '1', tests: ['queues', 'moves a few'] },
   queueCopy: { file: 'request/exchange.ts', right: 'choice.ranking.patienceMs(member)', wrong: '0', tests: ['queues', 'waits longer'] },
   queueRefusal: { file: 'request/exchange.ts', right: "if (member.outcome === 'refused') return 0", wrong: '', tests: ['queues', 'refuses'] },
   queueTimeout: { file: 'request/exchange.ts', right: '* SHARE_OF_TIMEOUT', wrong: '', tests: ['queues', 'short timeout'] },
-  queueBroken: { file: 'gateways/ranking.ts', right: ' || this.#core.env.now() - member.ejectedUntil < RETURN_MS', wrong: '', tests: ['queues', 'keeps its delay'] },
-  queueCrash: { file: 'gateways/ranking.ts', right: 'member.lastRequest?.ok === false', wrong: 'false', tests: ['queues', 'keeps its delay'] },
+  queueBroken: { file: 'choice/ranking.ts', right: ' || this.#core.env.now() - member.ejectedUntil < RETURN_MS', wrong: '', tests: ['queues', 'keeps its delay'] },
+  queueCrash: { file: 'choice/ranking.ts', right: 'member.lastRequest?.ok === false', wrong: 'false', tests: ['queues', 'keeps its delay'] },
   queueRetry: { file: 'request/exchange.ts', right: 'this.#copyAt > this.#context.env.now()', wrong: 'false', tests: ['queues', 'still copied'] },
-  queueOldPool: { file: 'gateways/ranking.ts', right: 'load.observe(measured', wrong: 'load.observe(members', tests: ['queues', 'no longer follows'] },
+  queueOldPool: { file: 'choice/ranking.ts', right: 'load.observe(measured', wrong: 'load.observe(members', tests: ['queues', 'no longer follows'] },
   readmitNever: { file: 'request/routing.ts', right: 'choice.pickFirst(', wrong: 'choice.pick(', tests: ['readmission', 'writes alike'] },
   readmitProbe: { file: 'request/routing.ts', right: 'member === choice.readmission.choice', wrong: 'false', tests: ['readmission', 'writes alike'] },
   readmitKey: { file: 'request/routing.ts', right: 'send(choice.pick(', wrong: 'send(choice.readmission.choice ?? choice.pick(', tests: ['readmission', 'a key'] },
@@ -80,7 +80,7 @@ export const TESTED_BUGS = {
   readmitCrash: inLoad(' && !!gateway.lateReply', '', 'hung or crashed', 'load'),
   readmitForgotten: inLoad('#confirmedAt < TIMEOUT_TTL_MS', '#confirmedAt < Infinity', '10000 ms', 'load'),
   readmitActive: {
-    file: 'gateways/choice.ts', right: '? this.ranking.favourite', wrong: '? this.readmission.choice ?? this.ranking.favourite', tests: ['readmission', 'own sockets'],
+    file: 'choice/choice.ts', right: '? this.ranking.favourite', wrong: '? this.readmission.choice ?? this.ranking.favourite', tests: ['readmission', 'own sockets'],
   },
   readmitPick: { file: 'client.ts', right: 'this.choice.pick(session)', wrong: 'this.choice.pickFirst(session, Infinity)', tests: ['readmission', 'own sockets'] },
   drainedProbed: { file: 'gateways/schedule.ts', right: 'hasUndrained && member.isDrained', wrong: 'false', tests: ['drained-probes', 'every 30 s'] },
@@ -94,7 +94,7 @@ export const TESTED_BUGS = {
   writeOutOfRotation: { file: 'request/routing.ts', right: ' || this.#awaitsRotation(member)', wrong: '', tests: ['retried-writes', 'follows a failure'] },
   quarantineSlowAgent: { file: 'pool/quarantine.ts', right: 'await lateResponses', wrong: '', tests: ['quarantine', 'takes 11000 ms'] },
   quarantineSpares: { file: 'gateways/registry.ts', right: '!this.isWithheld(member) && ', wrong: '', tests: ['quarantine', 'fall back'] },
-  quarantineSession: { file: 'gateways/sessions.ts', right: 'registry.isWithheld(holder)', wrong: 'false', tests: ['quarantine', 'to staging'] },
+  quarantineSession: { file: 'choice/sessions.ts', right: 'registry.isWithheld(holder)', wrong: 'false', tests: ['quarantine', 'to staging'] },
   stopUnstarted: { file: 'client.ts', right: 'this.#starts = Math.max(', wrong: 'if (!this.#starts) return; this.#starts = Math.max(', tests: ['stop', 'ends the probes'] },
 }
 

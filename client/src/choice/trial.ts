@@ -1,4 +1,4 @@
-import type { Member } from './member.js'
+import type { Member } from '../gateways/member.js'
 
 /** Other gateways do better once they have served this many of the suspect's failing requests in a row. */
 export const CONTROL_SUCCESSES = 4

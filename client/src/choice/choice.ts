@@ -1,6 +1,6 @@
 import type { Core } from '../core.js'
+import type { Member } from '../gateways/member.js'
 import { Holders } from './holders.js'
-import type { Member } from './member.js'
 import { Ranking } from './ranking.js'
 import { Readmission } from './readmission.js'
 import { Sessions } from './sessions.js'

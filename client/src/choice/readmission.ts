@@ -1,13 +1,13 @@
 // Lets a page's requests return to a gateway as soon as a probe has passed there after its timeout. Without that, the gateway would
 // run empty while the others overflow. docs/internals/client-internals.md#readmission has the rule.
 import type { Core } from '../core.js'
+import type { LateReply } from '../gateways/evidence.js'
+import type { Latency } from '../gateways/latency.js'
+import { agentMeasuresQueue, isInService, queueOfMostOthersMs, wholeQueueMs, type Measured } from '../gateways/load.js'
+import type { Member } from '../gateways/member.js'
+import { sortByRank } from '../order.js'
 import type { Explanation } from '../types.js'
-import type { LateReply } from './evidence.js'
-import type { Latency } from './latency.js'
-import { agentMeasuresQueue, isInService, queueOfMostOthersMs, wholeQueueMs, type Measured } from './load.js'
-import type { Member } from './member.js'
 import { effectiveWeight, methodName, methodOf } from './methods.js'
-import { sortByRank } from './order.js'
 import { queueFactor } from './queues.js'
 import type { Ranking } from './ranking.js'
 

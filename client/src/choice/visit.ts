@@ -1,6 +1,6 @@
 import type { Core } from '../core.js'
+import { EJECTION_MAX_MS } from '../gateways/registry.js'
 import { HEALTH_MAX_AGE_MS, readItem, recordKey, restoreLatencies, writeItem } from '../pool/storage.js'
-import { EJECTION_MAX_MS } from './registry.js'
 
 /** Enough seeds to spread browsers by weight, and too few to identify one. */
 const SEEDS = 10_000

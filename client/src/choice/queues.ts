@@ -1,5 +1,5 @@
 // Tells a queue from a hang. A busy gateway is often silent for a while, and copies of its requests would use up the capacity that is left.
-import { averageQueueMs, latestQueueMs, type Measured, type RecentLoad } from './load.js'
+import { averageQueueMs, latestQueueMs, type Measured, type RecentLoad } from '../gateways/load.js'
 
 /**
  * A queue of this length divides the weight by e. It is about the time between probes, so the pages that leave take no more

@@ -1,7 +1,7 @@
 import type { Core } from '../core.js'
+import type { Member } from '../gateways/member.js'
+import { EJECTION_MAX_MS } from '../gateways/registry.js'
 import type { Choice } from './choice.js'
-import type { Member } from './member.js'
-import { EJECTION_MAX_MS } from './registry.js'
 import { ANY_ROUTE, CONTROL_SUCCESSES, MANY_ROUTES, patternsOf, ROUTES_MAX, Trial, type Result } from './trial.js'
 
 /** A gateway is suspected after this many failures in a row, overall or of one route, or when half of `WINDOW` requests have failed. */

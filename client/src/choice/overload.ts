@@ -1,5 +1,5 @@
 // Decides whether all gateways are overloaded. Moving a request then only moves the queue, and copying it makes the queue longer.
-import { agentConfirmsTimeout, agentMeasuresSlowChecks, stillReplies, type Measured, type RecentLoad } from './load.js'
+import { agentConfirmsTimeout, agentMeasuresSlowChecks, stillReplies, type Measured, type RecentLoad } from '../gateways/load.js'
 
 /** One gateway that times out has a fault of its own. */
 const LATE_GATEWAYS_MIN = 2

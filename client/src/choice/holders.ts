@@ -1,8 +1,8 @@
 import type { Core } from '../core.js'
+import type { Member } from '../gateways/member.js'
+import { rendezvous, sortByRank } from '../order.js'
 import { readItem } from '../pool/storage.js'
 import { DurableItem } from './durable-item.js'
-import type { Member } from './member.js'
-import { rendezvous, sortByRank } from './order.js'
 
 /** The key of the session that the browser's cookies belong to. */
 export const BROWSER_SESSION = ''

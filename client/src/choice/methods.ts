@@ -1,8 +1,8 @@
 // The load balancing methods that choose anew for each request.
 import type { Core } from '../core.js'
+import { FLOOR_MS } from '../gateways/latency.js'
+import type { Member } from '../gateways/member.js'
 import type { Env } from '../types.js'
-import { FLOOR_MS } from './latency.js'
-import type { Member } from './member.js'
 
 const SLOW_START_MS = 30_000
 const SLOW_START_FROM = 0.1
