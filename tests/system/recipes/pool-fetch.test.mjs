@@ -1,4 +1,4 @@
-// Runs the plain fetch of docs/fetch-pool.md against real agents.
+// Runs the plain fetch of docs/internals/writing-a-client.md against real agents.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Recipe, stepsOf } from './page.mjs';
@@ -20,7 +20,7 @@ console.log(JSON.stringify(counts));`;
 const withoutReason = (line) => line.split(': ')[0];
 
 test(TITLE, { timeout: 180_000 }, async (t) => {
-  const recipe = new Recipe(TITLE, 'fetch-pool.md');
+  const recipe = new Recipe('An example', 'internals/writing-a-client.md');
   const code = recipe.take('js');
   const [{ command, output }] = stepsOf(recipe.take('console'));
   const site = await startPlainSite(t);
