@@ -63,7 +63,7 @@ async function compareFailovers(user) {
   ];
 }
 
-/** Runs in the page. As in docs/start.md, the client knows only the agents, and its request goes through axios. */
+/** Runs in the page. As in docs/tutorial.md, the client knows only the agents, and its request goes through axios. */
 async function startAndGet(agents) {
   await window.begin('glbp-client', { agents, sharedSessions: true });
   await window.http.get('/api/hello');

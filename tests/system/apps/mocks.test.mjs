@@ -75,11 +75,11 @@ test('Mock.js: a POST that is mocked with a regular expression stays in the page
   assert.deepEqual(received, []);
 });
 
-/** Runs the recipe's test in Vitest, with the component of docs/start.md and with `fake.ts` after `edit`. */
+/** Runs the recipe's test in Vitest, with the component of docs/tutorial.md and with `fake.ts` after `edit`. */
 async function runPrintedTest(t, edit) {
   const { dir, received } = await startSite(t, { edit: (recipes) => void (recipes['fake.ts'] = edit(recipes['fake.ts'])) });
   mkdirSync(join(dir, 'components'));
-  writeFileSync(join(dir, 'components/GreetButton.vue'), readPage('docs/start.md').code({ language: 'vue' }));
+  writeFileSync(join(dir, 'components/GreetButton.vue'), readPage('docs/tutorial.md').code({ language: 'vue' }));
   writeFileSync(join(dir, 'vitest.config.js'), "import vue from '@vitejs/plugin-vue'; export default { plugins: [vue()] }");
   const args = ['run', '--reporter=json', '--outputFile=report.json', '--testTimeout=60000'];
   const { stderr } = await promisify(execFile)(join(PROJECT, 'node_modules/.bin/vitest'), args, { cwd: dir }).catch((error) => error);
@@ -99,9 +99,9 @@ test('testing components: it fails without the last line of fake.ts', async (t) 
   assert.match(output, /to contain 'Hello from fake'/);
 });
 
-/** The app of step 5 in docs/start.md, by file name. Its client has the `production` of the recipe for development, and chooses with `line`. */
+/** The app of docs/tutorial.md, by file name. Its client has the `production` of the recipe for development, and chooses with `line`. */
 function startPageApp(dir, line) {
-  const step = readPage('docs/start.md').section(/^5\. /);
+  const step = readPage('docs/tutorial.md').section('Add the client to the app');
   const [http, forMain] = step.codes('ts');
   const [imports, use] = forMain.split('\n\n');
   const [production] = /^const production.*?^\}\n/ms.exec(readFileSync(join(dir, 'api.ts'), 'utf8'));

@@ -120,7 +120,7 @@ test('development: the same code uses a local backend under vite dev, and the ga
 
 test('development: a login with cookies needs the dev server as the gateway, and cookieDomainRewrite', async (t) => {
   const shop = await startShop(t, {
-    // As in docs/start.md, the BFF allows the dev server's origin.
+    // As in docs/tutorial.md, the BFF allows the dev server's origin.
     createApp: (options) => express().set('trust proxy', 1).use(openCors).get('/health', (_request, response) => response.end())
       .use(library('express-session')({ ...options, resave: false, saveUninitialized: false, cookie: { domain: 'shop.test', secure: true } })),
     nginx: plainProxy,

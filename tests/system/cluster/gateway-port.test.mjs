@@ -11,7 +11,7 @@ import { eventually, until } from '../../support/wait.mjs';
 
 const HEALTHY = /^nothing is wrong\n$/;
 
-/** As in docs/start.md, which has no http.url. */
+/** As in docs/tutorial.md, which has no http.url. */
 function patch(config) {
   config.auth = { keys: [{ id: 1, file: writeKey(join(config.state_dir, '../..'), 1, 'shared') }] };
   delete config.http.url;

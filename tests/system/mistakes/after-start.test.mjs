@@ -20,7 +20,7 @@ const SHIPPED = readdirSync('deploy/install/nginx').map((name) => `'${resolve('d
 const clientPage = readPage('docs/modes/setup-client.md');
 const [firstStep, differences] = [/^1\. /, 'After the HTTPS setup'].map((title) => clientPage.section(title));
 
-/** It allows the page's origin, as the BFF of docs/start.md does, and responds with the headers that `trust proxy` reads. */
+/** It allows the page's origin, as the BFF of docs/tutorial.md does, and responds with the headers that `trust proxy` reads. */
 const BFF = `http.createServer((request, response) => request.resume().on('end', () => {
   response.setHeader('Access-Control-Allow-Origin', '${ORIGIN}');
   response.end(request.url === '/api/host' ? os.hostname() : request.headers['x-forwarded-proto'] + ' ' + request.headers['x-forwarded-for']);

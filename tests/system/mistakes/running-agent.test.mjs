@@ -14,9 +14,9 @@ const SETTINGS = '"addresses": [ "10.0.0.101" ], "ports": [ 80, 443 ]';
 const addToGroup = (settings) => inConfig(`s/"name": "web",/& ${settings},/`);
 const agentPids = (site) => site.each(({ root }) => root.run('cat /run/glbpd.pid'));
 
-/** Leaves what docs/start.md leaves. */
+/** Leaves what docs/tutorial.md leaves. */
 async function startAgents(site) {
-  const config = readPage('docs/start.md').section(/^3\. /).code({ containing: '"peers"' });
+  const config = readPage('docs/tutorial.md').section('Start the agents').code({ containing: '"peers"' });
   await site.each(async (host) => {
     await host.install();
     await host.root.save(config, '/etc/glbpd/gateway.json');
@@ -26,7 +26,7 @@ async function startAgents(site) {
 }
 
 describe('a running agent gets the address', SIDE_BY_SIDE, () => {
-  trial('a cluster of docs/start.md follows the advice, and every host serves the address', {}, async ([bff1, bff2, bff3], site) => {
+  trial('a cluster of docs/tutorial.md follows the advice, and every host serves the address', {}, async ([bff1, bff2, bff3], site) => {
     await startAgents(site);
     const pids = await agentPids(site);
     const [, advice] = /give the file's group (.*)/.exec(await changesNothing(bff1, () => fails(bff1, {}, /does not have that address/)));
@@ -97,7 +97,7 @@ describe('a running agent gets the address', SIDE_BY_SIDE, () => {
     await refuses(host, {}, /because of "listen 10\.0\.0\.1:80"/);
   });
 
-  trial('a cluster of docs/start.md with the drain unit is set up like any other', {}, async (hosts, site) => {
+  trial('a cluster of docs/tutorial.md with the drain unit is set up like any other', {}, async (hosts, site) => {
     await startAgents(site);
     await site.each(({ root }) => root.run(`systemctl enable --now glbpd-drain@bff; ${addToGroup(SETTINGS)}`));
     await succeeds(hosts[0], {}, /^started glbpd-forward\nThis host is ready\. Run the same command on: 10\.0\.0\.2 10\.0\.0\.3$/m);

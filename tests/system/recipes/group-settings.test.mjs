@@ -1,4 +1,4 @@
-// Adds the group's keys that docs/pool.md and docs/guide.md show to the running site of Get started.
+// Adds the group's keys that docs/pool.md and docs/guide.md show to the running site of the tutorial.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AGENT_FILE } from '../../support/https-setup.mjs';
@@ -22,7 +22,7 @@ const parseKeys = (keys) => JSON.parse(`{${keys}}`);
 
 test("a reader who copies the cache's example keeps the checks of either setup", () => {
   const kept = parseKeys(CACHE).checks.filter(({ name }) => name !== 'cache');
-  const files = [readPage('docs/start.md').code({ containing: '"groups"' }), AGENT_FILE];
+  const files = [readPage('docs/tutorial.md').code({ containing: '"groups"' }), AGENT_FILE];
   for (const file of files) assert.deepEqual(kept, parseFile(file).groups[0].checks);
 });
 

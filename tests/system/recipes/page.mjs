@@ -35,9 +35,9 @@ export class Recipe {
   }
 }
 
-/** The gateway.json of Get started with a recipe's settings, added as the top of docs/recipes.md says. */
+/** The gateway.json of the tutorial with a recipe's settings, added as the top of docs/recipes.md says. */
 export function configWith(settings) {
-  const config = JSON.parse(readPage('docs/start.md').section(/^3\. /).code({ language: 'jsonc' }).replace(/^\/\/.*/, ''));
+  const config = JSON.parse(readPage('docs/tutorial.md').section('Start the agents').code({ language: 'jsonc' }).replace(/^\/\/.*/, ''));
   const { groups, http, ...others } = JSON.parse(`{${settings}}`);
   const merged = groups.map((group) => {
     const kept = { ...config.groups.find(({ name }) => name === group.name) };

@@ -1,4 +1,4 @@
-// The site of docs/start.md after its third step, for the pages that continue from there.
+// The plain setup of docs/tutorial.md with its agents started, for the pages that continue from there.
 import { readPage } from '../../support/markdown.mjs';
 import { Site } from './site.mjs';
 
@@ -6,7 +6,7 @@ import { Site } from './site.mjs';
 export async function startPlainSite(t) {
   const site = new Site();
   t.after(() => site.remove());
-  const config = readPage('docs/start.md').section(/^3\. /).code({ containing: '// gateway.json' });
+  const config = readPage('docs/tutorial.md').section('Start the agents').code({ containing: '// gateway.json' });
   await site.install(config.replace('// gateway.json', '// /etc/glbpd/gateway.json'));
   await site.start();
   await site.each((host) => host.untilWeights([100, 100, 100]));

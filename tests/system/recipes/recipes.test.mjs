@@ -292,7 +292,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Run the agent under pm2', async (recipe, site) => {
-    // The other hosts keep the file of Get started, so the recipe's file must have the same cluster.
+    // The other hosts keep the file of the tutorial, so the recipe's file must have the same cluster.
     const [bff1, ...others] = await site.install(configWith('"groups": [ { "name": "web" } ]'));
     for (const host of others) await host.start();
     await giveNodeEntry(site);

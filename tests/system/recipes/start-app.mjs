@@ -1,4 +1,4 @@
-// The app of docs/start.md: checked by vue-tsc, built by Vite, and open in Chromium on a machine outside the hosts' network.
+// The app of docs/tutorial.md: checked by vue-tsc, built by Vite, and open in Chromium on a machine outside the hosts' network.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// The hosts of docs/start.md after its first step. They run their BFF as bff.service, and can get a proxy.
+// The hosts of docs/tutorial.md with the agent installed. They run their BFF as bff.service, and can get a proxy.
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { run } from '../../support/cluster/sh.mjs';

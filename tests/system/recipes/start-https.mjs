@@ -5,7 +5,7 @@ import { sleep } from '../../support/cluster/sh.mjs';
 import { AGENT_FILE, BFF_BY_HAND, BFF_WITH_INCLUDES, CDN_HINTS, CDN_LISTS, TRIAL_CLIENT } from '../../support/https-setup.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { Recipe, replace } from './page.mjs';
+import { replace } from './page.mjs';
 import { ACME_DIRECTORY, installCertbot, startPebble } from './start-acme.mjs';
 import { deployBff, installCaddy, installNginx, issueCertificate } from './start-hosts.mjs';
 import { addClient } from './start-reader.mjs';
@@ -57,8 +57,8 @@ export function readHttps() {
   };
 }
 
-/** The app of docs/start.md, with these lines in place of the one with `agents`. */
-export function appWith(lines, sources = addClient(new Recipe(/^5\. /, 'start.md'))[0]) {
+/** The app of docs/tutorial.md, with these lines in place of the one with `agents`. */
+export function appWith(lines, sources = addClient()[0]) {
   return { ...sources, 'src/http.ts': sources['src/http.ts'].replace(/^ *agents: .*\n/m, lines) };
 }
 

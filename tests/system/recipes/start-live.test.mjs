@@ -1,4 +1,4 @@
-// A WebSocket in the app of docs/start.md and docs/https.md, through a deploy, a crash and an outage of all BFFs.
+// A WebSocket in the app of docs/tutorial.md and docs/https.md, through a deploy, a crash and an outage of all BFFs.
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { sleep } from '../../support/cluster/sh.mjs';
@@ -50,13 +50,13 @@ async function openApp({ app }, sources, live, url, hints = '') {
 }
 
 async function servePlain(reader) {
-  const agents = new Recipe(/^3\. /, 'start.md');
+  const agents = new Recipe('Start the agents', 'tutorial.md');
   // The page and the BFFs have different sites here, so no cookie could carry a login.
   await deployBff(reader.site, replace(shopBff(), '!request.session.user', 'false') + SOCKET_SERVER);
   reader.saveConfig(agents.take('jsonc'));
   await reader.paste(agents.take('sh'));
   await reader.roles();
-  return addClient(new Recipe(/^5\. /, 'start.md'))[0];
+  return addClient()[0];
 }
 
 async function outage({ site, app }) {

@@ -1,4 +1,4 @@
-// The reader of docs/start.md, who types its commands on the administrator's machine.
+// The reader of docs/tutorial.md, who types its commands on the administrator's machine.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ const [HOSTS] = /^hosts=.*/.exec(readPage('docs/https.md').section(/^1\. /).code
 /** Removes from a log what differs between runs, and a check's URL, which differs with HTTPS. */
 const withoutRunValues = (text) => text.replaceAll(/(slot|term|table|check) \S*\w/g, '$1');
 
-/** The files of a new app that step 5 edits. With Pinia or the router, its main.ts has the variable `app`. */
+/** The files of a new app that the tutorial edits. With Pinia or the router, its main.ts has the variable `app`. */
 const NEW_MAIN = "import { createApp } from 'vue'\nimport App from './App.vue'\n\n";
 const NEW_APP = '<script setup lang="ts">\n</script>\n\n<template>\n  <h1>Shop</h1>\n</template>\n';
 
@@ -93,13 +93,12 @@ export function readerTest(title, hosts, follow) {
   });
 }
 
-/** Returns the app's files after step 5: one set for each form of main.ts. */
-export function addClient(step, variants = new Recipe('Adapt Get started', 'adapt.md')) {
-  const [http, forMain, forApp, lastLine] = [step.take('ts'), step.take('ts'), step.take('ts'), variants.take('ts')];
+/** Returns the app's files after the tutorial has added the client: one set for each form of main.ts. */
+export function addClient(step = new Recipe('Add the client to the app', 'tutorial.md')) {
+  const [http, forMain, forApp] = [step.take('ts'), step.take('ts'), step.take('ts')];
   const [imports, use] = forMain.split('\n\n');
-  const { spans } = readPage('docs/start.md').section(/^5\. /);
-  const [component, element] = ['src/components/', '<'].map((start) =>
-    spans.find((span) => span.startsWith(start)) ?? assert.fail(`step 5 of docs/start.md has no "${start}"`));
+  const [component, element, lastLine] = ['src/components/', '<', 'createApp(App)'].map((start) =>
+    step.spans.find((span) => span.startsWith(start)) ?? assert.fail(`docs/tutorial.md has no "${start}"`));
   const sources = {
     [pathOf(http)]: http,
     [component]: step.take('vue'),

@@ -1,4 +1,4 @@
-// A shop around the BFF of docs/start.md: a login with a cookie, and orders that each BFF records when it applies them.
+// A shop around the BFF of docs/tutorial.md: a login with a cookie, and orders that each BFF records when it applies them.
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { until } from '../../support/wait.mjs';
 import { replace } from './page.mjs';
 
 const [SHARED_COOKIE] = /^const shared = .*/m.exec(readPage('docs/https.md').section('Let the cookies reach every host').code());
-const START_BFF = readPage('docs/start.md').code({ containing: '// server.mjs' });
+const START_BFF = readPage('docs/tutorial.md').code({ containing: '// server.mjs' });
 const [START_GATEWAY] = /^glbpGateway\(.*/ms.exec(START_BFF);
 const ORDER_EVERY_MS = 100;
 

@@ -1,4 +1,4 @@
-// Follows docs/start.md, variants.md and compose.md, with the BFF in Express and the app in Chromium. Then it adds a fourth host and deploys, as their links say.
+// Follows the plain setup of docs/tutorial.md, variants.md and compose.md, with the BFF in Express and the app in Chromium. Then it adds a fourth host and deploys, as their links say.
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { readPage } from '../../support/markdown.mjs';
@@ -10,11 +10,12 @@ import {
   addProxy, allowOnlyPort443, appWith, assertAddressesHidden, assertForwardedHeadersReplaced, crashBff, deploy, HTTPS_SITE, onlyOn,
   readHttps, renewCertificate, stopBffDuringOrder,
 } from './start-https.mjs';
+import { BFF_STARTED, BFF_STOPPED, LEADER_STARTED, LEADER_STOPPED, POOL_OVER_HTTP } from './start-logs.mjs';
 import { addClient, readerTest } from './start-reader.mjs';
 import { Customer } from './start-shop.mjs';
 
 const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
-const page = readPage('docs/start.md');
+const page = readPage('docs/tutorial.md').section('The plain setup');
 const deploys = readPage('docs/deploys.md');
 
 const DEV_SERVER = 'http://localhost:5173';
@@ -45,19 +46,19 @@ async function stopBff(reader, step, reason = 'connection refused)') {
   assert.notEqual(await reader.app.greet(), names['bff-3']);
   await reader.app.untilGateways(2);
   assert.equal(await hasLeftFailedGateway(), true, 'the stop hit the gateway in use');
-  await reader.type(rename(replace(step.take('console'), 'connection refused)', reason), names));
-  await reader.type(rename(step.take('console'), names));
+  await reader.type(rename(replace(BFF_STOPPED, 'connection refused)', reason), names));
+  await reader.type(rename(BFF_STARTED, names));
 }
 
-async function stopLeader(reader, step) {
+async function stopLeader(reader) {
   const names = await reader.roles();
   await reader.clearJournals();
-  await reader.type(rename(step.take('console'), names));
+  await reader.type(rename(LEADER_STOPPED, names));
   await reader.app.greet();
   await reader.app.open();
   await reader.app.untilGateways(3);
   await reader.app.greet();
-  await reader.type(rename(step.take('console'), names));
+  await reader.type(rename(LEADER_STARTED, names));
 }
 
 async function addHttps(reader, https, sources) {
@@ -90,7 +91,7 @@ async function addHttps(reader, https, sources) {
   await assertAddressesHidden(reader);
   await assertForwardedHeadersReplaced(reader);
 
-  // The control: the app of step 5 cannot reach its ports from an office.
+  // The control: the tutorial's app cannot reach its ports from an office.
   await allowOnlyPort443(site);
   assert.match((await paste(site, 'curl -sS -m 1 http://10.0.0.1:3000/health')).output, /^curl: \(28\)/);
 
@@ -164,11 +165,10 @@ async function changeConfigWithCompose(reader, section) {
   await reader.type(withCompose('$ ssh bff-1 sudo glbpctl doctor\nnothing is wrong'));
 }
 
-readerTest('docs/start.md leads from three hosts to a failover in a browser, a fourth host and a deploy', 4, async (reader, site) => {
-  const sections = page.headings.filter(({ level }) => level === 2).map(({ title }) => new Recipe(title, 'start.md'));
-  const [install, bff, agents, check, client, bffFault, leaderFault] = sections;
-  const otherPages = ['adapt.md', 'compose.md'].map((name) => new Recipe(readPage(`docs/${name}`).title, name));
-  const [variants, compose] = otherPages;
+readerTest('the plain setup leads from three hosts to a failover in a browser, a fourth host and a deploy', 4, async (reader, site) => {
+  const sections = page.headings.filter(({ level }) => level === 3).map(({ title }) => new Recipe(title, 'tutorial.md'));
+  const [install, bff, agents, check, client, bffFault] = sections;
+  const compose = new Recipe('Run the agents with Compose', 'compose.md');
 
   // tests/system/installation runs this block.
   assert.equal(install.take('sh'), readPage('docs/modes/setup.md').section(/^1\. /).code({ language: 'sh' }));
@@ -178,14 +178,14 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
 
   await deployBff(site, bff.take('js'));
   reader.saveConfig(agents.take('jsonc'));
-  variants.take('jsonc'); // the next test runs the lines with `url`
   await reader.paste(agents.take('sh'));
   await assertPrivate(site.hosts[0], 'glbpd', 'key');
   const pool = check.take('console');
   const names = await reader.roles();
   await reader.type(pool.replace(/AVG is .*/, (line) => rename(line, names)));
+  await reader.type(POOL_OVER_HTTP);
 
-  const [withVariable, withoutVariable] = addClient(client, variants);
+  const [withVariable, withoutVariable] = addClient(client);
   await reader.app.build(withVariable);
   await reader.app.checkTypes();
   await reader.app.start();
@@ -196,12 +196,12 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
 
   await reader.app.open(DEV_SERVER);
   await stopBff(reader, bffFault);
-  await stopLeader(reader, leaderFault);
+  await stopLeader(reader);
 
   const https = readHttps();
   await addHttps(reader, https, withoutVariable);
-  await stopBff(reader, new Recipe(/^6\. /, 'start.md'), '502');
-  await stopLeader(reader, new Recipe(/^7\. /, 'start.md'));
+  await stopBff(reader, new Recipe('Stop a BFF', 'tutorial.md'), '502');
+  await stopLeader(reader);
 
   const customer = new Customer(reader);
   await customer.logIn();
@@ -221,19 +221,20 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
   await customer.logIn();
   await deploy(customer, [await customer.order()], deploys.section('Compose').code({ language: 'sh' }));
   await changeConfigWithCompose(reader, readPage('docs/compose.md'));
-  assert.deepEqual([...sections, ...otherPages].flatMap(({ unused }) => unused), [], 'the test takes every block of the pages');
+  assert.deepEqual([...sections, compose].flatMap(({ unused }) => unused), [], 'the test takes every block of the pages');
 });
 
-readerTest('docs/start.md works for a BFF on port 8080, also with public names', 3, async (reader, site) => {
-  const variants = readPage('docs/adapt.md');
-  const [oldAgentPort, agentPort, oldBffPort, bffPort] = variants.section('A BFF on port 8080').spans.filter((span) => /^\d+$/.test(span));
-  assert.deepEqual([oldAgentPort, oldBffPort], ['8080', '3000']);
+readerTest('the plain setup works for a BFF on port 8080, also with public names', 3, async (reader, site) => {
+  const ports = readPage('docs/config.md').section('A gateway on port 8080').code({ containing: '"listen"' });
+  const [agentPort, bffPort] = ports.match(/\d{4}/g);
+  assert.equal(bffPort, '8080');
   const withPorts = (text) => text.replaceAll('8080', agentPort).replaceAll('3000', bffPort);
-  const agents = page.section(/^3\. /);
-  const [config, withUrl] = [agents, variants.section('Hosts with private addresses')].map((section) => withPorts(section.code({ language: 'jsonc' })));
+  const agents = page.section('Start the agents');
+  const config = withPorts(agents.code({ language: 'jsonc' }));
+  const url = withPorts(agents.spans.find((span) => span.startsWith('"url": ')));
   const [createKey, loop] = agents.code({ language: 'sh' }).split(/(?=^\(for )/m);
-  const pool = withPorts(page.section(/^4\. /).code().replace(/ *AVG is .*\n/, ''));
-  const server = withPorts(page.section(/^2\. /).code({ language: 'js' }));
+  const pool = withPorts(page.section('Check the pool').code().replace(/ *AVG is .*\n/, '') + POOL_OVER_HTTP);
+  const server = withPorts(page.code({ language: 'js' }));
 
   // The agents start before the BFFs, as they may at a boot.
   reader.saveConfig(config);
@@ -241,21 +242,21 @@ readerTest('docs/start.md works for a BFF on port 8080, also with public names',
   await deployBff(site, server, bffPort);
   await reader.type(pool);
 
-  const publicConfig = config.replace(/^ *"http": .*\n *"groups": .*\n/m, () => withUrl);
+  const publicConfig = replace(config, `"port": ${bffPort}`, url);
   reader.saveConfig(publicConfig);
   await reader.paste(loop);
   await reader.type(pool.replaceAll(new RegExp(`10\\.0\\.0\\.(\\d):${bffPort}`, 'g'), `bff-$1.shop.example.com:${bffPort}`));
   assert.match(await reader.paste(`curl -sSi 'http://10.0.0.1:${agentPort}/nginx/web?addresses'`), /^HTTP\S+ 404 /);
 
-  // The control, and the limit that the page states: with a `url`, an agent that keeps port 8080 takes it from the BFF.
+  // The control, and the limit that docs/config.md states: with a `url`, an agent that keeps port 8080 takes it from the BFF.
   const [bff1] = site.hosts;
   await bff1.root.save(replace(publicConfig, agentPort, bffPort), '/etc/glbpd/gateway.json');
   await bff1.root.run('systemctl stop bff; systemctl restart glbpd; systemctl start bff');
   assert.match(await bff1.root.run(`ss -Hltnp sport = ${bffPort}`), /"glbpd"/);
 });
 
-readerTest('the BFF of docs/start.md finishes a POST after SIGTERM, and then exits, only with exitOnSigterm', 1, async (reader, site) => {
-  const server = replace(page.section(/^2\. /).code({ language: 'js' }), 'glbpGateway(app', `
+readerTest('the BFF of the tutorial finishes a POST after SIGTERM, and then exits, only with exitOnSigterm', 1, async (reader, site) => {
+  const server = replace(page.code({ language: 'js' }), 'glbpGateway(app', `
     app.post('/api/orders', (request, response) => {
       process.kill(process.pid, 'SIGTERM')
       setTimeout(() => response.send('ordered'), 500)

@@ -1,4 +1,4 @@
-// Types the commands of docs/tutorial.md into two terminals, and compares what they print with the page.
+// Types the numbered steps of docs/tutorial.md into two terminals, and compares what they print with the page.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -83,8 +83,8 @@ function untilPageIsServed(url, demo) {
 test('the commands of the tutorial print what it shows, also with http_proxy set', async (t) => {
   const parent = mkdtempSync(join(tmpdir(), 'glbp-tutorial-'));
   const dir = join(parent, 'demo');
-  const page = readPage('docs/tutorial.md').text.replaceAll('/tmp/demo', dir);
-  const [start, ...steps] = readSteps(page);
+  const page = readPage('docs/tutorial.md').sections(/^\d\. /).map(({ text }) => text).join('');
+  const [start, ...steps] = readSteps(page).map((step) => ({ ...step, command: step.command.replaceAll('/tmp/demo', dir) }));
   assert.equal(steps.at(-1).command, 'q');
   const proxy = await startProxy(t);
   const demo = openTerminal(proxy, 'script', '--quiet', '--return', '--command', start.command, '/dev/null');

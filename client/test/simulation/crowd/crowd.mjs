@@ -6,7 +6,7 @@ import { createWorld, takeStep } from '../world.mjs'
 import { CALM_MS, outcomeOf, recoveryMs, speedOf } from './outcome.mjs'
 
 /**
- * The site of Get started, with the BFFs and the clients of tests/bench/overload.mjs. `serviceMs` is the average time for which a
+ * The site of the tutorial, with the BFFs and the clients of tests/bench/overload.mjs. `serviceMs` is the average time for which a
  * request occupies a worker, and `serviceSpread` is the σ of its lognormal spread.
  */
 const SITE = { proxy: true, sharedSessions: true, roundTripMs: 60, timeout: 10_000, healthMs: 2, serviceMs: 110, serviceSpread: 0, warmUpMs: 15_000 }

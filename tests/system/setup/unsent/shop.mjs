@@ -10,7 +10,7 @@ export class Shop {
   #nginx;
   #hasCors;
 
-  /** `file` is the site's nginx file. With `hasCors`, the BFFs send their own CORS headers, as in docs/start.md. */
+  /** `file` is the site's nginx file. With `hasCors`, the BFFs send their own CORS headers, as in docs/tutorial.md. */
   constructor(t, { file, hasCors = false }) {
     this.#nginx = [file];
     this.#hasCors = hasCors;
