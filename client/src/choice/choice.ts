@@ -1,13 +1,32 @@
 import type { Core } from '../core.js'
+import { isUnloading } from '../env.js'
 import type { Member } from '../gateways/member.js'
+import type { Kind } from '../request/policy.js'
+import { choose, type Decision, type Facts } from './choose.js'
 import { Holders } from './holders.js'
+import { Outliers } from './outliers.js'
 import { Ranking } from './ranking.js'
 import { Readmission } from './readmission.js'
 import { Sessions } from './sessions.js'
 import type { Visit } from './visit.js'
 
-/** Chooses the gateway for each request: `sessions` for one that belongs to a session, and `ranking` and `readmission` for any other. */
+/** What the choice needs to know of a request's first attempt. */
+export interface FirstAttempt {
+  /** Its session, even if that has not begun. */
+  session: string | undefined
+  kind: Kind
+  isWrite: boolean
+  /** It throws for the URL of a gateway that is not known yet, so it is called only once the request has somewhere to go. */
+  route: () => string
+  /** The attempt's time limit. */
+  limitMs: number
+  /** See `Facts.named`. */
+  named: Member | undefined
+}
+
+/** Gathers the facts for `choose`, and records what it has decided. */
 export class Choice {
+  readonly outliers: Outliers
   readonly ranking: Ranking
   readonly readmission: Readmission
   readonly sessions: Sessions
@@ -16,43 +35,55 @@ export class Choice {
   constructor(core: Core, visit: Visit) {
     const holders = new Holders(core)
     this.#core = core
+    this.outliers = new Outliers(core, this)
     this.ranking = new Ranking(core, holders, visit)
     this.readmission = new Readmission(core, this.ranking)
     this.sessions = new Sessions(core, this.ranking, holders, visit)
   }
 
-  /** `tried` and `proven` are those of `Ranking.pick`. A session ignores them. @returns undefined only if no gateway is known. */
-  pick(session?: string, tried?: ReadonlySet<Member>, proven?: Member): Member | undefined {
-    return session === undefined ? this.ranking.pick(tried, proven) : this.sessions.pick(session)
+  /** Where a request's first attempt would go now. This neither begins nor moves a session. */
+  forRequest({ session, kind, isWrite, route, limitMs, named }: FirstAttempt): Decision<Member> {
+    const facts: Facts<Member> = session === undefined
+      ? { ranked: this.ranking.pick(), readmitted: this.readmission.choiceWithin(limitMs) }
+      : this.#sessionFacts(session)
+    const suspects = (facts.provisional ?? facts.ranked) && this.outliers.suspectsOf(route())
+    const decision = choose({ ...facts, kind, isWrite, named, isUnloading: isUnloading(this.#core.env), suspects })
+    this.#use(session, facts.provisional)
+    if (decision.reason === 'recheck' && decision.gateway) this.outliers.noteRecheck(decision.gateway)
+    return decision
   }
 
-  /** Like `pick`, for the first attempt of a request. Only that may go to a readmitted gateway, and only if its time limit allows. */
-  pickFirst(session: string | undefined, limitMs: number): Member | undefined {
-    const member = this.pick(session)
-    return session === undefined ? (this.readmission.choiceWithin(limitMs) ?? member) : member
+  /** The gateway for a retry, which avoids those in `tried` unless a session holds it. `proven` is that of `Facts`. */
+  forRetry(session: string | undefined, tried: ReadonlySet<Member>, proven?: Member): Member | undefined {
+    if (session !== undefined && !this.sessions.isProvisional(session)) return this.pick(session)
+    // A new visitor stays only for a login that may be in flight. Otherwise, later requests follow the retry.
+    const provisional = session === undefined ? undefined : this.sessions.loginGateway
+    const { gateway } = choose(provisional ? { provisional } : { proven, ranked: this.ranking.pick(tried) })
+    if (session !== undefined) this.sessions.followRetry(gateway)
+    return gateway
   }
 
-  /**
-   * The page's gateway. Unlike `pick`, this neither advances the round-robin nor starts a session.
-   * Both ignore readmission, which lasts only for seconds, because apps open their own sockets at these gateways.
-   */
+  /** The gateway for a live connection, or for a session's request that leaves now. The session moves there. It ignores `tried`. */
+  pick(session?: string, tried?: ReadonlySet<Member>): Member | undefined {
+    return this.#use(session, choose(session === undefined ? { ranked: this.ranking.pick(tried) } : this.#sessionFacts(session)).gateway)
+  }
+
+  /** The gateway for the app's `pick()`. It ignores readmission, which lasts only for seconds, because apps open their own sockets there. */
+  forApp(session: string | undefined): Member | undefined {
+    return session === undefined ? choose(this.#appFacts(this.ranking.pick())).gateway : this.pick(session)
+  }
+
+  /** The page's gateway. Unlike `forApp`, this neither advances the round-robin nor starts a session. */
   get active(): Member | undefined {
-    return this.forApp(this.sessions.sessionOf(), this.#activeByRanking)
-  }
-
-  /** What the app gets in place of the gateway that was chosen for this session, or outside any. */
-  forApp(session: string | undefined, member: Member | undefined): Member | undefined {
-    return session === undefined ? this.ranking.unlessSilent(member) : member
-  }
-
-  get #activeByRanking(): Member | undefined {
     const session = this.sessions.sessionOf()
-    return session === undefined ? this.ranking.favourite : this.sessions.peek(session)
+    return choose(session === undefined ? this.#appFacts(this.ranking.favourite) : this.#sessionFacts(session)).gateway
   }
 
-  /** The gateways whose latency and health matter most: the one in use, and the best alternatives. */
+  /** The gateways whose latency and health matter most: the one that requests use, and the best alternatives. */
   shortlist(count: number): Member[] {
-    return this.ranking.shortlist(count, this.#activeByRanking)
+    const session = this.sessions.sessionOf()
+    const { gateway } = choose(session === undefined ? { ranked: this.ranking.favourite } : this.#sessionFacts(session))
+    return this.ranking.shortlist(count, gateway)
   }
 
   moveTo(member: Member): void {
@@ -78,5 +109,19 @@ export class Choice {
     if (to === undefined || !isServed(to)) return
     this.ranking.label = to
     if (from !== undefined) this.#core.emit('moved', { from, to })
+  }
+
+  #sessionFacts(session: string): Facts<Member> {
+    const gateway = this.sessions.peek(session)
+    return this.sessions.isProvisional(session) ? { provisional: gateway } : { session: { gateway } }
+  }
+
+  #appFacts(ranked: Member | undefined): Facts<Member> {
+    return { ranked, replying: ranked && this.ranking.inPlaceOfSilent(ranked) }
+  }
+
+  #use(session: string | undefined, gateway: Member | undefined): Member | undefined {
+    if (session !== undefined && gateway) this.sessions.use(session, gateway)
+    return gateway
   }
 }

@@ -2,6 +2,7 @@ import type { Core } from '../core.js'
 import type { Member } from '../gateways/member.js'
 import { EJECTION_MAX_MS } from '../gateways/registry.js'
 import type { Choice } from './choice.js'
+import type { Suspicion } from './choose.js'
 import { ANY_ROUTE, CONTROL_SUCCESSES, MANY_ROUTES, patternsOf, ROUTES_MAX, Trial, type Result } from './trial.js'
 
 /** A gateway is suspected after this many failures in a row, overall or of one route, or when half of `WINDOW` requests have failed. */
@@ -51,13 +52,23 @@ export class Outliers {
     this.#choice = choice
   }
 
-  /** The gateway for a new request: `chosen`, unless that is suspected of failing this route. */
-  divert(chosen: Member, route: string): Member {
+  /** The gateways that are suspected of failing this route. */
+  suspectsOf(route: string): Map<Member, Suspicion<Member>> {
+    const suspects = new Map<Member, Suspicion<Member>>()
     this.#expire()
-    const trial = this.#trials.get(chosen)
-    const failedAt = this.#ignored.has(route) ? undefined : trial?.failedAt(route)
-    if (!trial || !failedAt || trial.takeRecheck(route, this.#core.env.now())) return chosen
-    return this.#choice.ranking.usable().find((member) => !failedAt.has(member)) ?? chosen
+    if (this.#ignored.has(route)) return suspects
+    for (const [suspect, trial] of this.#trials) {
+      const failedAt = trial.failedAt(route)
+      if (!failedAt) continue
+      const control = this.#choice.ranking.usable().find((member) => !failedAt.has(member))
+      suspects.set(suspect, { control, isRecheckDue: trial.isRecheckDue(route, this.#core.env.now()) })
+    }
+    return suspects
+  }
+
+  /** A request goes to this suspect, to decide its trial. */
+  noteRecheck(suspect: Member): void {
+    this.#trials.get(suspect)?.noteRecheck(this.#core.env.now())
   }
 
   overdueMs(route: string): number {

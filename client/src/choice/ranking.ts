@@ -77,17 +77,16 @@ export class Ranking {
   /**
    * The gateway for the next request.
    * @param tried gateways to avoid, unless no other is left.
-   * @param proven a gateway that is known to work, or is due for a try. It is taken for a retry.
    * @returns undefined only if no gateway is known.
    */
-  pick(tried?: ReadonlySet<Member>, proven?: Member): Member | undefined {
+  pick(tried?: ReadonlySet<Member>): Member | undefined {
     this.#update()
     const method = methodOf(this.#core)
     if (!method && this.#home) this.#visit.use(this.#home.url)
     if (!tried?.size) return method ? method(this.#candidates, this.#core.env)?.member : this.#current
     const untried = this.#candidates.filter(({ member }) => !tried.has(member))
     const drawn = method && weighted(untried, this.#core.env)?.member
-    return proven ?? drawn ?? this.#ranked.find((member) => !tried.has(member)) ?? this.#ranked[0]
+    return drawn ?? this.#ranked.find((member) => !tried.has(member)) ?? this.#ranked[0]
   }
 
   /** All gateways, in the order in which this page would use them. */
@@ -153,10 +152,10 @@ export class Ranking {
   }
 
   /** In an overload, this replaces a gateway whose silence no queue explains. It is for the app's own sockets, because moving the requests this early fails more of them. */
-  unlessSilent(member: Member | undefined): Member | undefined {
-    if (!member || !this.isOverloaded(member)) return member
+  inPlaceOfSilent(member: Member): Member | undefined {
+    if (!this.isOverloaded(member)) return undefined
     const replies = (one: Member): boolean => this.#overload.includes(one) && stillReplies(one, this.#updatedAt, this.#load.patienceMs(one, this.#ranked))
-    return [member, ...this.#ranked].find(replies) ?? member
+    return replies(member) ? undefined : this.#ranked.find(replies)
   }
 
   /** Whether the whole pool is overloaded, and a queue is this gateway's only trouble. */

@@ -65,7 +65,7 @@ export class Sessions {
     return this.#claims(session)[0]
   }
 
-  /** The gateway that `pick` would give a session. There is none while that gateway may be a withheld one, since another would not know the user. */
+  /** The gateway for a session's next request. There is none while that gateway may be a withheld one, since another would not know the user. */
   peek(session: string): Member | undefined {
     const { registry } = this.#core
     const { current } = this.#ranking
@@ -75,19 +75,20 @@ export class Sessions {
     return registry.list.length < registry.known.length ? undefined : this.#ranking.orderFor(session)[0]
   }
 
-  /** The gateway for a session's next request. The session moves there, if it has begun. */
-  pick(session: string): Member | undefined {
-    const member = this.peek(session)
-    if (!member) return undefined
+  /** The session is used at the gateway that `peek` has named. It moves there, if it has begun. */
+  use(session: string, member: Member): void {
     if (this.isProvisional(session)) this.#visit.use((this.#provisional = member).url)
     else this.#assign(session, member)
-    return member
   }
 
-  /** A new visitor's request has failed, and needs a gateway for its retry. Later requests follow, since any of them may log in. */
-  pickProvisional(tried: ReadonlySet<Member>, proven?: Member): Member | undefined {
-    if (!this.#mayBeLoggingIn(this.#provisional)) this.#provisional = this.#ranking.pick(tried, proven)
-    return this.#provisional
+  /** A new visitor's gateway, if a request that is in flight there may log in. */
+  get loginGateway(): Member | undefined {
+    return this.#mayBeLoggingIn(this.#provisional) ? this.#provisional : undefined
+  }
+
+  /** A new visitor's request is retried at this gateway. Later requests follow, since any of them may log in. */
+  followRetry(member: Member | undefined): void {
+    this.#provisional = member
   }
 
   /** Whether a session is at another gateway than `member`. A connection may have been opened there before the session began or moved. */

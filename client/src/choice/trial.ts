@@ -113,10 +113,12 @@ export class Trial {
   }
 
   /** Whether this request should go to the suspect, to decide the trial. */
-  takeRecheck(route: string, now: number): boolean {
-    if (!this.isProvenFor(route, now) || now < this.#recheckAt) return false
+  isRecheckDue(route: string, now: number): boolean {
+    return this.isProvenFor(route, now) && now >= this.#recheckAt
+  }
+
+  noteRecheck(now: number): void {
     this.#recheckAt = now + RECHECK_GAP_MS
-    return true
   }
 
   /** Whether a success at the suspect ends the trial. */
