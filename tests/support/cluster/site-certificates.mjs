@@ -8,7 +8,7 @@ import { nginxConfig } from './consumers.mjs';
 import { writeKey } from './faults.mjs';
 import { attempt } from './installed.mjs';
 
-export const TLS_CHECK = JSON.parse(`{${readPage('docs/modes/settings.md').section('Check the certificate').code({ language: 'json' })}}`).checks[1];
+export const TLS_CHECK = JSON.parse(readPage('docs/modes/setup.md').section('By hand').code({ language: 'json' })).groups[0].checks[1];
 export const SITE = TLS_CHECK.server_name;
 export const EXPIRED = { days: 90, since: 91 };
 

@@ -18,7 +18,7 @@ const EXPIRY_WAIT_MS = 3000;
 const DAY_S = 86400;
 const ALL = [100, 100, 100];
 const EXPIRED_HERE = /the gateway's certificate for shop\.example\.com expired on 2[-\d]+, so clients reject it: renew it/;
-const BFF_2_EXPIRED = readPage('docs/modes/settings.md').section('Expired certificates').code().trim();
+const BFF_2_EXPIRED = readPage('docs/modes/setup.md').section('Expired certificates').code().trim();
 const NO_HANDSHAKE = /check tls:\/\/127\.0\.0\.1:443 \(check2\) connects, but cannot read the certificate \(no handshake: .+\): compare/;
 const rejectsOthers = (listen) => `server { ${listen} ssl_reject_handshake on; }`;
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readPage } from '../../support/markdown.mjs';
 
-export const MODES = 'modes/recipes.md';
+export const MODES = 'modes/operate.md';
 
 /** The recipes of both pages that have something to run. */
 export const TITLES = ['recipes.md', MODES].map((page) => readPage(`docs/${page}`)).flatMap((page) =>

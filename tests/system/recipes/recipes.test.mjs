@@ -1,4 +1,4 @@
-// Follows each recipe of docs/recipes.md and docs/modes/recipes.md on real agents, and compares what its commands print with the page.
+// Follows each recipe of docs/recipes.md and docs/modes/operate.md on real agents, and compares what its commands print with the page.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
