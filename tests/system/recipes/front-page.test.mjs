@@ -1,44 +1,15 @@
-// README.md: follows its election as an ordinary user, runs its configuration on three hosts, and compiles its Vue code.
+// README.md: runs its configuration on three hosts, and compiles its Vue code.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
-import { replace, stepsOf } from './page.mjs';
+import { replace } from './page.mjs';
 import { Site } from './site.mjs';
 
 const page = readPage('README.md');
 const [config, commands, vueCode] = page.section('Use it').codes();
-
-const pick = (object, like) => Object.fromEntries(Object.keys(like).map((key) => [key, object[key]]));
-const withoutRunValues = (text) => text.replaceAll(/silent for \d+ ms/g, '...');
-
-test('the election prints what the page shows, and leaves no agent running', { timeout: 120_000 }, async (t) => {
-  const site = new Site();
-  t.after(() => site.remove());
-  const [file, session] = page.section('Watch an election').codes();
-  const steps = stepsOf(session);
-  const [, readPool, killLeader] = steps;
-  const [laptop] = await site.boot(1);
-  const user = laptop.shell('dev');
-  await user.run('ln -s /run/tools build');
-  await user.save(file, 'three.json');
-
-  // One shell runs all steps, since they share a variable. Nothing listens at its proxy.
-  const setProxy = 'export http_proxy=http://127.0.0.1:3128';
-  await user.run([setProxy, ...steps.map(({ command }, index) => `{ ${command}; } >step-${index}`), 'wait'].join('\n'));
-  const printedBy = (step) => user.run(`cat step-${steps.indexOf(step)}`);
-
-  const shown = JSON.parse(readPool.output.join('\n'));
-  const served = JSON.parse(await printedBy(readPool));
-  const gateways = served.gateways.map((gateway) => pick(gateway, shown.gateways[0]));
-  assert.deepEqual({ ...pick(served, shown), gateways }, shown);
-
-  const log = withoutRunValues(await printedBy(killLeader));
-  assert.deepEqual(log.match(/%GLBP.*\)/g), killLeader.output.map(withoutRunValues));
-  assert.equal(await user.run('ss -Hlun sport = 3222'), '');
-});
 
 test("the configuration serves the pool at the app's URLs, and takes a failed gateway out", { timeout: 120_000 }, async (t) => {
   const site = new Site();

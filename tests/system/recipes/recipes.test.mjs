@@ -436,8 +436,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     const [laptop] = await site.boot(1);
     const user = laptop.shell('dev');
     await Promise.all([3001, 3002, 3003].map((port) => laptop.startGateway(port)));
-    const file = readPage('README.md').section('Watch an election').code({ language: 'json' });
-    await user.save(replace(file, '"checks": []', recipe.spans.find((span) => span.startsWith('"checks"'))), 'three.json');
+    await user.save(recipe.take('json'), 'three.json');
     user.start('agents', recipe.take('sh'));
     await laptop.untilWeights([10, 10, 10]);
     await eventually(async () => assert.match(await user.run('glbpctl -s bff-1.sock doctor'), /^nothing is wrong/));
