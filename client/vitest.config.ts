@@ -19,6 +19,7 @@ export default defineConfig({
     alias: [
       { find: /^glbp-client$/, replacement: source('index.ts') },
       { find: /^glbp-client\/(\w+)$/, replacement: source('$1/index.ts') },
+      { find: /^glbp-client\/lazy\/(\w+)$/, replacement: source('lazy/$1.ts') },
     ],
   },
   test: {

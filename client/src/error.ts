@@ -13,6 +13,11 @@ export class GlbpError extends Error {
   /** The request is a write that a gateway may have applied. */
   readonly outcomeUnknown: boolean
 
+  /** Lets `instanceof` recognize the errors of another copy of this class. Each file of `glbp-client/lazy` has its own. */
+  static override [Symbol.hasInstance](error: unknown): boolean {
+    return error instanceof Error && error.name === 'GlbpError'
+  }
+
   constructor(message: string, attempts: readonly Attempt[], details: { cause?: unknown; outcomeUnknown?: boolean } = {}) {
     super(message)
     // Older browsers ignore the constructor's option.
@@ -33,7 +38,7 @@ type Failure = Error & Pick<GlbpError, 'code' | 'attempts' | 'outcomeUnknown'>
 export const FROM_ADAPTER: unique symbol = Symbol.for('glbp-client error of the axios adapter')
 
 /**
- * Whether a request of a client got no response. Unlike `instanceof`, this works with `nativeErrors` and across copies of the package.
+ * Whether a request of a client got no response. Unlike `instanceof`, this works with `nativeErrors` too.
  * It is false for an error of the axios adapter, and true for the `cause` of that error.
  */
 export function isGlbpError(error: unknown): error is Failure {

@@ -1,5 +1,6 @@
 import { Client } from './client.js'
 import { createDisabled } from './disabled/client.js'
+import { checkUnusedOptions } from './disabled/options.js'
 import type { Glbp, GlbpOptions } from './types.js'
 
 export { GlbpError, isGlbpError } from './error.js'
@@ -13,5 +14,7 @@ export type {
  * @throws TypeError that names the invalid option.
  */
 export function createGlbp(options: GlbpOptions): Glbp {
-  return options?.enabled === false ? createDisabled(options) : new Client(options)
+  if (options?.enabled !== false) return new Client(options)
+  checkUnusedOptions(options)
+  return createDisabled(options)
 }

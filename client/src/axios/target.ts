@@ -3,9 +3,13 @@ import { copyBody } from '../request/body.js'
 import { baseOf, normalizeOrigin, resolvePath } from '../url.js'
 import { bare } from './transport.js'
 
+/** `baseURL` and `url`, joined as axios does. XMLHttpRequest and Node also accept a URL object. */
+export const givenUrl = (config: AxiosRequestConfig): string =>
+  bare().getUri({ ...config, url: String(config.url ?? ''), baseURL: String(config.baseURL || ''), params: undefined })
+
 /** Where a request goes, as it was at the call. Later changes to the app's objects do not affect it. */
 export class Target {
-  /** `baseURL` and `url`, joined as axios does. The transport appends `params`. */
+  /** The result of `givenUrl`. The transport appends `params`. */
   readonly given: string
   /** The same, resolved against the page, and in the spelling that the client compares with its gateways. */
   readonly url: string
@@ -17,10 +21,8 @@ export class Target {
   readonly #queryText: string | undefined
 
   constructor(config: AxiosRequestConfig) {
-    // XMLHttpRequest and Node also accept a URL object.
-    const url = String(config.url ?? '')
-    this.given = bare().getUri({ ...config, url, baseURL: String(config.baseURL || ''), params: undefined })
-    this.ignoresBase = this.given === url
+    this.given = givenUrl(config)
+    this.ignoresBase = this.given === String(config.url ?? '')
     this.#queryText = serializeParams(config)
     // A URL that consists only of `params` replaces the page's query, which an empty one keeps.
     const isOnlyQuery = Boolean(this.#queryText) && /^(#|$)/.test(this.given) && baseOf(globalThis) !== undefined

@@ -1,0 +1,58 @@
+// glbp-client/lazy/axios: the adapter for a client of glbp-client/lazy.
+import type { AxiosAdapter, AxiosResponse, InternalAxiosRequestConfig } from 'axios'
+import type { AdapterWithHandover } from '../axios/adapter.js'
+import type { GlbpAdapterOptions } from '../axios/index.js'
+import { plainAdapter } from '../axios/plain.js'
+import { plainHeaders } from '../axios/request.js'
+import { givenUrl } from '../axios/target.js'
+import { defaultAdapter } from '../axios/transport.js'
+import { copyBody } from '../request/body.js'
+import type { Glbp } from '../types.js'
+import type { LazyClient } from './client.js'
+import { download } from './download.js'
+import { pinned } from './url.js'
+
+export type { GlbpAdapterOptions }
+
+const file = download(() => import('./glbp-axios.js'), (module) => {
+  module.setDefaultAdapter(defaultAdapter)
+  return module.adapterWithHandover
+})
+
+/** Keeps later changes to the app's objects from affecting a request that has to wait. @returns its URL. */
+function pin(config: InternalAxiosRequestConfig): string {
+  const given = givenUrl(config)
+  const url = pinned(given)
+  if (url !== given) Object.assign(config, { baseURL: '', url })
+  if (config.data) config.data = copyBody<unknown>(config.data)
+  if (config.params) config.params = copyBody<unknown>(config.params)
+  return url
+}
+
+/** Like `glbpAdapter` of `glbp-client/axios`. Its code is loaded together with the client's. */
+export function glbpAdapter(glbp: Glbp, { adapter }: GlbpAdapterOptions = {}): AxiosAdapter {
+  const lazy = glbp as LazyClient
+  const plain = plainAdapter(adapter)
+  if (lazy.options.enabled === false) return plain
+  if (!lazy.loader) throw new TypeError('glbp: import createGlbp from glbp-client/lazy, or glbpAdapter from glbp-client/axios')
+
+  lazy.loader.add(file)
+  let whole: AdapterWithHandover | undefined
+  const withClient: AdapterWithHandover = (config, handover) => (whole ??= file.value!(lazy.client!, { adapter }))(config, handover)
+
+  return async (config) => {
+    if (file.value && lazy.client) return withClient(config)
+    return lazy.dispatch<AxiosResponse>({
+      url: pin(config),
+      method: config.method,
+      glbp: config.glbp,
+      body: config.data,
+      signal: config.signal as AbortSignal | undefined,
+      keepalive: config.fetchOptions?.keepalive as boolean | undefined,
+      timeout: config.timeout,
+      sendPlain: () => plain(config),
+      sendRead: (signal) => plain(config, { signal, headers: { 'Cache-Control': 'max-age=0', ...plainHeaders(config) } }),
+      sendWithClient: (handover) => withClient(config, handover),
+    })
+  }
+}

@@ -1,0 +1,90 @@
+import type { Client } from '../client.js'
+import { plainFetch } from '../disabled/fetch.js'
+import { plainClient } from '../disabled/plain.js'
+import { currentPage } from '../env.js'
+import { allowsOrigin, isTabWarm, type StartEnv } from '../start/conditions.js'
+import type { Glbp, GlbpOptions } from '../types.js'
+import { createDispatch, type Dispatch } from './dispatch.js'
+import { download } from './download.js'
+import { fetchRequest } from './fetch.js'
+import { createLoader, type Loader } from './loader.js'
+
+/** What the adapter for axios and the Vue plugin use beyond the public members. */
+export interface LazyClient extends Glbp {
+  options: GlbpOptions
+  loader: Loader
+  dispatch: Dispatch
+  /** What the app sees until the client has arrived. */
+  initial: Glbp
+  /** Undefined until it has arrived. */
+  readonly client: Client | undefined
+  warnOnce(text: string, topic?: string): void
+}
+
+/** Stands for the client, and passes everything to it once it has arrived. */
+export function createLazyClient(options: GlbpOptions): LazyClient {
+  // By the time that the client arrives, the app may have replaced the global `fetch` with `glbp.fetch`.
+  const originalFetch = globalThis.fetch
+  const send = plainFetch(options.env?.fetch)
+  const queued: ((client: Client) => void)[] = []
+  let client: Client | undefined
+  let starts = 0
+
+  const file = download(() => import('./glbp-core.js'), ({ createClient }) => {
+    client = createClient(options, originalFetch)
+    for (const call of queued) call(client)
+    for (; starts; starts--) client.start()
+    client.emit('update', undefined)
+    return client
+  })
+  const env = { page: currentPage(), wall: Date.now, ...options.env } as StartEnv
+  const readsAtOrigin = allowsOrigin(env, options) && !isTabWarm(env)
+  const loader = createLoader(file, !readsAtOrigin)
+  const dispatch = createDispatch(options, loader, readsAtOrigin)
+
+  const current = (): Glbp => client ?? initial
+  const afterWait = (): Promise<Glbp> => (client ? Promise.resolve(client) : loader.wait().then(current))
+  const onArrival = (call: (client: Client) => void): void => void (client ? call(client) : queued.push(call))
+
+  const fetch: Glbp['fetch'] = async (input, init) => {
+    if (send.isEcho(init)) return send(input, init)
+    return client ? client.fetch(input, init) : dispatch(fetchRequest(input, init, send, fetch))
+  }
+  const initial: Glbp = { ...plainClient(options, fetch), status: 'starting' }
+
+  return {
+    options,
+    loader,
+    dispatch,
+    initial,
+    get client() {
+      return client
+    },
+    get status() {
+      return current().status
+    },
+    get pool() {
+      return current().pool
+    },
+    get gateways() {
+      return current().gateways
+    },
+    get active() {
+      return current().active
+    },
+    fetch,
+    start: () => void (client ? client.start() : starts++),
+    stop: () => void (client ? client.stop() : starts && starts--),
+    pick: (key) => current().pick(key),
+    snapshot: () => current().snapshot(),
+    explain: () => current().explain(),
+    socket: async (path, protocols) => (await afterWait()).socket(path, protocols),
+    events: async (path, withCredentials) => (await afterWait()).events(path, withCredentials),
+    warnOnce: (text, topic) => onArrival((arrived) => arrived.warnOnce(text, topic)),
+    on(type, listener) {
+      let off: (() => void) | undefined
+      onArrival((arrived) => (off ??= arrived.on(type, listener)))
+      return () => (off ??= () => undefined)()
+    },
+  }
+}

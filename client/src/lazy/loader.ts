@@ -1,0 +1,83 @@
+// When the client's files are downloaded, and how long anything waits for them.
+import type { Download } from './download.js'
+
+/** The download would delay responses, so it begins when no read has been in flight for this long. */
+const QUIET_MS = 300
+/** It also begins when a read has been in flight for this long. */
+const LATE_MS = 700
+/** On a page that is never quiet, it begins after this time. */
+const BUSY_MS = 3000
+/** Once something has waited this long, nothing waits for that download any more. */
+const WAIT_MS = 10_000
+
+export interface Loader {
+  /** Adds a file that is downloaded together with the others. */
+  add(file: Download): void
+  hasArrived(this: void): boolean
+  arrival(): Promise<unknown>
+  /** Begins the download, unless it has begun. Resolves when the files have arrived, have failed or are overdue, and at the latest after `ms`. */
+  wait(ms?: number): Promise<unknown>
+  /** Tries again at once if the download has failed. */
+  retry(): void
+  /** Puts the download off while a read is in flight. @param read must not reject. */
+  deferFor(read: Promise<unknown>): void
+}
+
+/** Resolves as `promise` does, or after `ms`. */
+function atMost(ms: number, promise: Promise<unknown>): Promise<unknown> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, ms)
+    void promise.then(resolve).then(() => clearTimeout(timer))
+  })
+}
+
+/** @param isUrgent no request can leave without the client. */
+export function createLoader(client: Download, isUrgent: boolean): Loader {
+  const files = [client]
+  /** The latest try of all files. */
+  let round: Promise<unknown> | undefined
+  /** All who wait share it, so that writes leave in the order of their calls. */
+  let waiting: Promise<unknown> | undefined
+  let hasEnded = false
+  let reads = 0
+  let quiet: ReturnType<typeof setTimeout> | undefined
+
+  function newRound(): Promise<unknown> {
+    waiting = undefined
+    hasEnded = false
+    return (round = Promise.all(files.map((file) => file.start())).then(() => (hasEnded = true)))
+  }
+  const begin = (): Promise<unknown> => round ?? newRound()
+  const beginIn = (ms: number): ReturnType<typeof setTimeout> => setTimeout(() => void begin(), ms)
+  function beginWhenQuiet(): void {
+    clearTimeout(quiet)
+    if (!reads) quiet = beginIn(QUIET_MS)
+  }
+
+  if (isUrgent) void begin()
+  else {
+    beginIn(BUSY_MS)
+    beginWhenQuiet()
+  }
+  return {
+    add(file) {
+      if (files.includes(file)) return
+      files.push(file)
+      if (round) void newRound()
+    },
+    hasArrived: () => files.every(({ value }) => value),
+    arrival: () => Promise.all(files.map(({ arrival }) => arrival)),
+    wait: (ms = WAIT_MS) => atMost(Math.min(ms, WAIT_MS), (waiting ??= atMost(WAIT_MS, begin()))),
+    retry: () => void (hasEnded && newRound()),
+    deferFor(read) {
+      const late = beginIn(LATE_MS)
+      reads++
+      beginWhenQuiet()
+      void read.then(() => {
+        clearTimeout(late)
+        reads--
+        beginWhenQuiet()
+      })
+    },
+  }
+}
