@@ -1,5 +1,6 @@
 // Random stories. The same seed always gives the same one.
 import { Random } from './clock.mjs'
+import { SITE } from './cluster.mjs'
 
 const TABS = ['A', 'A', 'B', 'B', 'C']
 /** Around the client's own times: a round trip, a late probe, a probe's timeout, a poll, a dead gateway, a back-off. */
@@ -54,10 +55,15 @@ function clusterSteps(random, kind, host) {
   return [`${kind} ${host}`, `restore ${host}`]
 }
 
+/** A quarter of the stories have the setup of docs/https.md, in which the page's origin is a spare. */
+function siteSetup(random) {
+  return random.next() < 0.25 ? { origin: SITE, sharedSessions: random.next() < 0.75 } : {}
+}
+
 export function randomStory(seed) {
   const random = new Random(seed, 'story')
   const gateways = new Random(seed, 'gateways')
-  const setup = { ...randomSetup(random), proxy: gateways.next() < 0.5 }
+  const setup = { ...randomSetup(random), proxy: gateways.next() < 0.5, ...siteSetup(new Random(seed, 'site')) }
   // A fault excuses much, so each story has only some kinds of them, and a few stories have none.
   const kinds = ['drain', ...(setup.joiner ? ['join'] : []), ...FAULTS.filter(() => random.next() < 0.25)]
   if (gateways.next() < 0.15) kinds.push('refuse-live')

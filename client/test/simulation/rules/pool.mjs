@@ -83,10 +83,12 @@ export function* connectionsLeave(history) {
 /**
  * A tab that has seen a drain sends no new request there, even if it is hidden and the request cannot wait.
  * Exception, from "Probe cost": a hidden tab has no regular probes, so it can still blame the others for a fault that has ended.
+ * Another: no pool can drain the site's own name, so a session stays there.
  */
 export function* drainRemembered(history) {
   for (const { name, tab, from, attempts: [first] } of history.requests.filter(({ attempts }) => attempts.length)) {
-    const { host } = first
+    const { host, isAtSite } = first
+    if (isAtSite && !history.setup.sharedSessions) continue
     const knowsBetter = (time) => entryAt(tab, time, host)?.state === 'draining'
       && history.hosts.some((other) => other !== host && entryAt(tab, time, other)?.weight > 0)
     const mayBlameOthers = history.any([...GATEWAY_FAULTS, ...NETWORK_FAULTS, ...LIVE_FAULTS], history.lastAwake(tab, from) - CALM_MS, first.from)
