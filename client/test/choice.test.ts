@@ -138,7 +138,7 @@ it('keys are spread by the weights, alike in all clients', () => {
 
 it('picks reuse the order of the gateways', () => {
   const { choice } = setUp(pool({ weights: Array.from({ length: 16 }, () => 100) }), 1, { spread: true })
-  const order = choice.ranking.ranked()
+  const order = choice.ranker.update().ranked()
   for (let k = 0; k < 5000; k++) choice.pick()
   expect(choice.ranking.ranked()).toBe(order)
 })

@@ -5,7 +5,8 @@ import type { Kind } from '../request/policy.js'
 import { choose, type Decision, type Facts } from './choose.js'
 import { Holders } from './holders.js'
 import { Outliers } from './outliers.js'
-import { Ranking } from './ranking.js'
+import { Ranker } from './ranker.js'
+import type { Ranking } from './ranking.js'
 import { Readmission } from './readmission.js'
 import { Sessions } from './sessions.js'
 import type { Visit } from './visit.js'
@@ -27,24 +28,38 @@ export interface FirstAttempt {
 /** Gathers the facts for `choose`, and records what it has decided. */
 export class Choice {
   readonly outliers: Outliers
-  readonly ranking: Ranking
+  readonly ranker: Ranker
   readonly readmission: Readmission
   readonly sessions: Sessions
   readonly #core: Core
+  readonly #holders: Holders
 
   constructor(core: Core, visit: Visit) {
     const holders = new Holders(core)
     this.#core = core
+    this.#holders = holders
     this.outliers = new Outliers(core, this)
-    this.ranking = new Ranking(core, holders, visit)
-    this.readmission = new Readmission(core, this.ranking)
-    this.sessions = new Sessions(core, this.ranking, holders, visit)
+    this.ranker = new Ranker(core, holders, visit)
+    this.readmission = new Readmission(core, this.ranker)
+    this.sessions = new Sessions(core, this.ranker, holders, visit)
+  }
+
+  /** The ranking of this moment. Ask again after any wait. */
+  get ranking(): Ranking {
+    return this.ranker.ranking
+  }
+
+  /** Brings what the page remembers up to date. The client calls it whenever it acts or learns something, and no getter does. */
+  update(session?: string): void {
+    if (session !== undefined) this.#holders.migrate(session)
+    this.ranker.update()
   }
 
   /** Where a request's first attempt would go now. This neither begins nor moves a session. */
   forRequest({ session, kind, isWrite, route, limitMs, named }: FirstAttempt): Decision<Member> {
+    this.update(session)
     const facts: Facts<Member> = session === undefined
-      ? { ranked: this.ranking.pick(), readmitted: this.readmission.choiceWithin(limitMs) }
+      ? { ranked: this.ranker.pick(), readmitted: this.readmission.choiceWithin(limitMs) }
       : this.#sessionFacts(session)
     const suspects = (facts.provisional ?? facts.ranked) && this.outliers.suspectsOf(route())
     const decision = choose({ ...facts, kind, isWrite, named, isUnloading: isUnloading(this.#core.env), suspects })
@@ -55,22 +70,24 @@ export class Choice {
 
   /** The gateway for a retry, which avoids those in `tried` unless a session holds it. `proven` is that of `Facts`. */
   forRetry(session: string | undefined, tried: ReadonlySet<Member>, proven?: Member): Member | undefined {
+    this.update(session)
     if (session !== undefined && !this.sessions.isProvisional(session)) return this.pick(session)
     // A new visitor stays only for a login that may be in flight. Otherwise, later requests follow the retry.
     const provisional = session === undefined ? undefined : this.sessions.loginGateway
-    const { gateway } = choose(provisional ? { provisional } : { proven, ranked: this.ranking.pick(tried) })
+    const { gateway } = choose(provisional ? { provisional } : { proven, ranked: this.ranker.pick(tried) })
     if (session !== undefined) this.sessions.followRetry(gateway)
     return gateway
   }
 
   /** The gateway for a live connection, or for a session's request that leaves now. The session moves there. It ignores `tried`. */
   pick(session?: string, tried?: ReadonlySet<Member>): Member | undefined {
-    return this.#use(session, choose(session === undefined ? { ranked: this.ranking.pick(tried) } : this.#sessionFacts(session)).gateway)
+    this.update(session)
+    return this.#use(session, choose(session === undefined ? { ranked: this.ranker.pick(tried) } : this.#sessionFacts(session)).gateway)
   }
 
   /** The gateway for the app's `pick()`. It ignores readmission, which lasts only for seconds, because apps open their own sockets there. */
   forApp(session: string | undefined): Member | undefined {
-    return session === undefined ? choose(this.#appFacts(this.ranking.pick())).gateway : this.pick(session)
+    return session === undefined ? choose(this.#appFacts(this.ranker.pick())).gateway : this.pick(session)
   }
 
   /** The page's gateway. Unlike `forApp`, this neither advances the round-robin nor starts a session. */
@@ -87,27 +104,28 @@ export class Choice {
   }
 
   moveTo(member: Member): void {
-    this.ranking.setHome(member)
+    this.ranker.setHome(member)
     this.sessions.followPage(member)
   }
 
   /** The first served pool has arrived, so the page chooses its start again. The argument is that of `Sessions.restart`. */
   restart(foundOrigin: boolean): void {
-    this.ranking.setHome(undefined)
+    this.ranker.setHome(undefined)
     this.sessions.restart(foundOrigin)
   }
 
   /** Fixes the page's value of the label `stayOn`, or replaces it when no gateway with that value is left. */
   settleLabel(onlyIfSet = false): void {
     const { registry, options: { stayOn } } = this.#core
-    const from = this.ranking.label
+    const from = this.ranker.label
     if (!stayOn || (onlyIfSet && from === undefined)) return
+    const ranking = this.ranker.update()
     const isServed = (value: string): boolean =>
-      registry.list.some((member) => !member.hasFailed && member.entry.labels?.[stayOn] === value && this.ranking.hasWeight(member))
+      registry.list.some((member) => !member.hasFailed && member.entry.labels?.[stayOn] === value && ranking.hasWeight(member))
     if (from !== undefined && isServed(from)) return
     const to = this.pick(this.sessions.sessionOf())?.entry.labels?.[stayOn]
     if (to === undefined || !isServed(to)) return
-    this.ranking.label = to
+    this.ranker.setLabel(to)
     if (from !== undefined) this.#core.emit('moved', { from, to })
   }
 

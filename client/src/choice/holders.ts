@@ -14,7 +14,7 @@ const NO_STORAGE = 'localStorage and sessionStorage are both turned off or full,
   + "In an Android WebView, call setDomStorageEnabled(true) on its settings. In a browser, allow the site's data, or free some of its storage. "
   + 'If every gateway knows every session, set the option sharedSessions: true'
 
-/** Records which gateway holds each session: in memory for this page, and in storage for later pages and other tabs. Only `Sessions` writes here. */
+/** Records which gateway holds each session: in memory for this page, and in storage for later pages and other tabs. */
 export class Holders {
   /** The URLs of the gateways at which earlier pages left the browser's session. */
   readonly inherited: readonly string[]
@@ -75,7 +75,13 @@ export class Holders {
   stored(key: string): Member | undefined {
     if (!this.#itemOf(key)) return undefined
     const urls = this.storedUrls(key)
-    return urls.length ? urls.map((url) => this.#memberAt(url)).find(Boolean) : this.#migrate()
+    return urls.length ? urls.map((url) => this.#memberAt(url)).find(Boolean) : this.#gatewayOfClientId()
+  }
+
+  /** Stores the gateway that the first release's ID stands for, so that a later pool cannot change it. */
+  migrate(key: string): void {
+    const member = this.#itemOf(key) && !this.storedUrls(key).length && this.#gatewayOfClientId()
+    if (member) this.store(key, member)
   }
 
   store(key: string, { url, sameOrigin }: Member): void {
@@ -105,14 +111,12 @@ export class Holders {
     return key === BROWSER_SESSION ? this.#item : undefined
   }
 
-  #migrate(): Member | undefined {
+  #gatewayOfClientId(): Member | undefined {
     const { env, pool, registry } = this.#core
     const id = readItem(env, CLIENT_ID_KEY)
     if (!id) return undefined
     const entries = pool?.gateways ?? registry.list.map(({ entry }) => entry)
     const [first] = sortByRank(entries, ({ slot, weight }) => [!weight, rendezvous(`${id} ${slot}`, weight)])
-    const member = this.#memberAt(first?.url)
-    if (member) this.store(BROWSER_SESSION, member)
-    return member
+    return this.#memberAt(first?.url)
   }
 }

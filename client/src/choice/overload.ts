@@ -1,5 +1,5 @@
 // Decides whether all gateways are overloaded. Moving a request then only moves the queue, and copying it makes the queue longer.
-import { agentConfirmsTimeout, agentMeasuresSlowChecks, stillReplies, type Measured, type RecentLoad } from '../gateways/load.js'
+import { agentConfirmsTimeout, agentMeasuresSlowChecks, entriesOf, stillReplies, type Measured, type RecentLoad } from '../gateways/load.js'
 
 /** One gateway that times out has a fault of its own. */
 const LATE_GATEWAYS_MIN = 2
@@ -17,14 +17,23 @@ const ROOM_MS = 30_000
 export class Overload {
   readonly #load: RecentLoad
   /** The weight of each gateway when it was last alive. The pool gives 0 to every gateway that is down. */
-  readonly #lastWeights = new WeakMap<Measured, number>()
+  #lastWeights = new Map<Measured, number>()
   /** The overloaded gateways, with their usual weights. */
-  #weights = new Map<Measured, number>()
+  #weights: ReadonlyMap<Measured, number> = new Map()
   /** When all gateways in rotation last had a queue. */
   #fullAt = -Infinity
 
   constructor(load: RecentLoad) {
     this.#load = load
+  }
+
+  /** A copy that asks `load`, and can be updated without changing this one. It remembers the weights of only these gateways. */
+  copy(load: RecentLoad, gateways: readonly Measured[]): Overload {
+    const copy = new Overload(load)
+    copy.#lastWeights = entriesOf(this.#lastWeights, gateways)
+    copy.#weights = this.#weights
+    copy.#fullAt = this.#fullAt
+    return copy
   }
 
   includes(gateway: Measured): boolean {

@@ -1,97 +1,85 @@
 import type { Core } from '../core.js'
-import { RecentLoad, stillReplies } from '../gateways/load.js'
+import { stillReplies, type RecentLoad } from '../gateways/load.js'
 import type { Member } from '../gateways/member.js'
 import { compareRanks, rendezvous, sortByRank, type Rank } from '../order.js'
 import type { Explanation } from '../types.js'
-import { BROWSER_SESSION, type Holders } from './holders.js'
-import { effectiveWeight, methodOf, slowStart, totalWeight, weighted, type Candidate } from './methods.js'
-import { Overload } from './overload.js'
+import { effectiveWeight, methodOf, slowStart, totalWeight, type Candidate } from './methods.js'
+import type { Overload } from './overload.js'
 import { Queues } from './queues.js'
-import type { Visit } from './visit.js'
 
 /** After a failover, a page returns at a random moment within this time, so that not all pages return at once. */
-const RETURN_MS = 300_000
-/** The cached order expires after this long even without a change, because pauses, slow start and spares end with time. */
-const CACHE_MS = 100
+export const RETURN_MS = 300_000
 
-/** Orders the gateways for requests outside a session. A page starts at its origin, else at the stored gateway, else at the best one. */
-export class Ranking {
-  readonly #core: Core
-  readonly #holders: Holders
-  readonly #visit: Visit
-  readonly #load = new RecentLoad()
-  readonly #overload = new Overload(this.#load)
-  readonly #queues = new Queues(this.#load)
+/** What the page remembers from one ranking to the next. `Ranker` keeps it. */
+export interface Memory {
   /** The page's key for rendezvous hashing. */
-  readonly #pageKey: string
-  /** The gateway that the page stays with. */
-  #home: Member | undefined
-  #returnAt = Infinity
-  #label: string | undefined
-
-  // Cached by #update.
-  #ranked: Member[] = []
-  #candidates: Candidate[] = []
-  #current: Member | undefined
-  #isPoolUnreachable = false
-  /** The registry's version that the cache is for. Undefined after a change of the home or the label. */
-  #version: number | undefined
-  #updatedAt = 0
-
-  constructor(core: Core, holders: Holders, visit: Visit) {
-    this.#core = core
-    this.#holders = holders
-    this.#visit = visit
-    this.#pageKey = String(visit.seed)
-  }
-
+  readonly pageKey: string
+  /** The gateway of the previous page, or else that of its session. */
+  readonly previousUrl: () => string | undefined
   /** The page's value of the label `stayOn`. */
-  get label(): string | undefined {
-    return this.#label
-  }
+  readonly label: string | undefined
+  /** The gateway that the page stays with. */
+  readonly home: Member | undefined
+  /** When the page leaves its home for a better gateway. Infinity if no move is planned. */
+  readonly returnAt: number
+  /** They have the credits of the round-robin. */
+  readonly candidates: readonly Candidate[]
+  readonly load: RecentLoad
+  readonly overload: Overload
+}
 
-  set label(value: string | undefined) {
-    this.#label = value
-    this.#version = undefined
-  }
-
-  /** Makes this the gateway that the page stays with. Without one, the page chooses its start again. */
-  setHome(member: Member | undefined): void {
-    this.#home = member
-    this.#version = undefined
-  }
-
+/**
+ * The order of the gateways at one moment, for requests outside a session. Neither making one nor asking it changes anything.
+ * A page starts at its origin, else at the stored gateway, else at the best one.
+ */
+export class Ranking {
+  /** The moment, by `Env.now`. */
+  readonly at: number
+  readonly load: RecentLoad
+  readonly overload: Overload
+  /** The gateways of the best tier. */
+  readonly candidates: readonly Candidate[]
+  /** The gateway that the page stays with. Undefined if none is known. */
+  readonly home: Member | undefined
   /** The page's home, or its stand-in while the home is in doubt. */
-  get current(): Member | undefined {
-    this.#update()
-    return this.#current
+  readonly current: Member | undefined
+  readonly #core: Core
+  readonly #pageKey: string
+  readonly #label: string | undefined
+  readonly #queues: Queues
+  readonly #isPoolUnreachable: boolean
+  readonly #ranked: readonly Member[]
+
+  constructor(core: Core, memory: Memory) {
+    const { env, registry, trust } = core
+    const members = registry.unexpired
+    this.#core = core
+    this.#pageKey = memory.pageKey
+    this.#label = memory.label
+    this.#isPoolUnreachable = registry.isPoolUnreachable
+    this.at = env.now()
+    this.load = memory.load.copy(registry.known)
+    this.overload = memory.overload.copy(this.load, registry.known)
+    this.#queues = new Queues(this.load)
+    // The latencies of an outdated pool are no evidence of a queue.
+    const measured = trust.countsAsEvidence ? members : []
+    this.load.observe(measured, this.at)
+    this.overload.update(measured, this.at)
+    this.#ranked = sortByRank(members, (member) => [...this.#tier(member), this.scoreOf(member)])
+    const [first] = this.#ranked
+    this.candidates = first ? this.#candidatesLike(first, members, memory) : []
+    this.home = first && this.#nextHome(first, memory)
+    this.current = first && this.home && this.isWorse(this.home, first) ? first : this.home
   }
 
-  /** The gateway that requests go to, or the best one where they are spread. Unlike `pick`, this does not advance the round-robin. */
+  /** The gateway that requests go to, or the best one where they are spread. Unlike `Ranker.pick`, this does not advance the round-robin. */
   get favourite(): Member | undefined {
-    const { current } = this
-    if (!methodOf(this.#core)) return current
-    return sortByRank(this.#candidates, ({ member, baseWeight }) => [-effectiveWeight(member, baseWeight)])[0]?.member
-  }
-
-  /**
-   * The gateway for the next request.
-   * @param tried gateways to avoid, unless no other is left.
-   * @returns undefined only if no gateway is known.
-   */
-  pick(tried?: ReadonlySet<Member>): Member | undefined {
-    this.#update()
-    const method = methodOf(this.#core)
-    if (!method && this.#home) this.#visit.use(this.#home.url)
-    if (!tried?.size) return method ? method(this.#candidates, this.#core.env)?.member : this.#current
-    const untried = this.#candidates.filter(({ member }) => !tried.has(member))
-    const drawn = method && weighted(untried, this.#core.env)?.member
-    return drawn ?? this.#ranked.find((member) => !tried.has(member)) ?? this.#ranked[0]
+    if (!methodOf(this.#core)) return this.current
+    return sortByRank(this.candidates, ({ member, baseWeight }) => [-effectiveWeight(member, baseWeight)])[0]?.member
   }
 
   /** All gateways, in the order in which this page would use them. */
   ranked(): readonly Member[] {
-    this.#update()
     return this.#ranked
   }
 
@@ -116,15 +104,15 @@ export class Ranking {
   /** The gateways whose latency and health matter most: the `active` one, and the best alternatives. */
   shortlist(count: number, active: Member | undefined): Member[] {
     const ranked = this.ranked()
-    if (methodOf(this.#core) && this.#candidates.length > count) return this.#candidates.map(({ member }) => member)
+    if (methodOf(this.#core) && this.candidates.length > count) return this.candidates.map(({ member }) => member)
     // Include the gateway that the page would use if latency did not count, so that the page notices when it is fast again.
     const [natural] = this.orderFor(this.#pageKey)
-    return [...new Set([active, this.#current, natural, ...ranked])].filter((member) => !!member).slice(0, count)
+    return [...new Set([active, this.current, natural, ...ranked])].filter((member) => !!member).slice(0, count)
   }
 
   /** The order that docs/internals/writing-a-client.md specifies for a key. Outside an overload, latency has no part in it, so all clients agree. */
   orderFor(key: string): Member[] {
-    return sortByRank(this.#core.registry.prune(), (member) => [...this.#fitness(member, member.grade === 0), ...this.#preference(key, member)])
+    return sortByRank(this.#core.registry.unexpired, (member) => [...this.#fitness(member, member.grade === 0), ...this.#preference(key, member)])
   }
 
   /** The gateway at the page's origin, unless it is a spare or `prefer` names a usable other one. */
@@ -136,8 +124,7 @@ export class Ranking {
 
   /** Whether this is the page's home. A client that spreads its requests has none. */
   staysWith(member: Member): boolean {
-    this.#update()
-    return !methodOf(this.#core) && member === this.#home
+    return !methodOf(this.#core) && member === this.home
   }
 
   /** Whether `member` has graver trouble than `other`. Latency does not count. */
@@ -147,26 +134,23 @@ export class Ranking {
 
   /** Whether an agent has lately confirmed that a queue makes probes time out. */
   get wasTimeoutConfirmed(): boolean {
-    this.#update()
-    return this.#load.wasTimeoutConfirmed
+    return this.load.wasTimeoutConfirmed
   }
 
   /** In an overload, this replaces a gateway whose silence no queue explains. It is for the app's own sockets, because moving the requests this early fails more of them. */
   inPlaceOfSilent(member: Member): Member | undefined {
     if (!this.isOverloaded(member)) return undefined
-    const replies = (one: Member): boolean => this.#overload.includes(one) && stillReplies(one, this.#updatedAt, this.#load.patienceMs(one, this.#ranked))
+    const replies = (one: Member): boolean => this.overload.includes(one) && stillReplies(one, this.at, this.load.patienceMs(one, this.#ranked))
     return replies(member) ? undefined : this.#ranked.find(replies)
   }
 
   /** Whether the whole pool is overloaded, and a queue is this gateway's only trouble. */
   isOverloaded(member: Member): boolean {
-    this.#update()
-    return this.#overload.includes(member)
+    return this.overload.includes(member)
   }
 
   /** For how long a request waits at this gateway once it is silent, because that may be an ordinary queue. */
   patienceMs(member: Member): number {
-    this.#update()
     return this.#queues.patienceMs(member)
   }
 
@@ -177,13 +161,12 @@ export class Ranking {
 
   /** The weight with which the gateway competes for this page, after its latency and queue. */
   weightOf(member: Member): number {
-    return (this.#overload.weightOf(member) || 1) * this.#latencyFactor(member)
+    return (this.overload.weightOf(member) || 1) * this.#latencyFactor(member)
   }
 
   /** The pool's weight from when the gateway was last alive. */
   usualWeightOf(member: Member): number {
-    this.#update()
-    return this.#overload.usualWeightOf(member, this.#core.registry.list)
+    return this.overload.usualWeightOf(member, this.#core.registry.list)
   }
 
   /** Of gateways that are equally fit, this page prefers the one with the lowest score. */
@@ -203,19 +186,18 @@ export class Ranking {
   }
 
   explain(): Explanation[] {
-    this.#update()
-    const total = totalWeight(this.#candidates)
+    const total = totalWeight(this.candidates)
     return this.#core.registry.list.filter(({ isSpare }) => !isSpare).map((member) => {
-      const candidate = this.#candidates.find((one) => one.member === member)
+      const candidate = this.candidates.find((one) => one.member === member)
       return {
         ...member.view,
         eligible: !!candidate,
         share: (candidate?.weight ?? 0) / total,
-        effectiveWeight: effectiveWeight(member, this.#overload.weightOf(member)),
+        effectiveWeight: effectiveWeight(member, this.overload.weightOf(member)),
         latencyFactor: this.#latencyFactor(member),
         slowStart: this.#slowStart(member),
-        ejectedMs: Math.max(0, Math.ceil(member.ejectedUntil - this.#updatedAt)),
-        overloaded: this.#overload.includes(member),
+        ejectedMs: Math.max(0, Math.ceil(member.ejectedUntil - this.at)),
+        overloaded: this.overload.includes(member),
       }
     })
   }
@@ -225,7 +207,7 @@ export class Ranking {
   }
 
   #slowStart(member: Member): number {
-    return methodOf(this.#core) ? slowStart(member, this.#updatedAt) : 1
+    return methodOf(this.#core) ? slowStart(member, this.at) : 1
   }
 
   /**
@@ -235,8 +217,8 @@ export class Ranking {
   #fitness(member: Member, inDoubt = member.suspected || !member.passesProbes): Rank {
     const { env, options: { stayOn = '' } } = this.#core
     const { alive, labels } = member.entry
-    const weight = this.#overload.weightOf(member)
-    const isOverloaded = this.#overload.includes(member)
+    const weight = this.overload.weightOf(member)
+    const isOverloaded = this.overload.includes(member)
     return [
       member.isDown && !isOverloaded,
       !alive && !isOverloaded,
@@ -255,12 +237,12 @@ export class Ranking {
   #standing(member: Member, inDoubt?: boolean): Rank {
     // A lost host keeps its last latency, which must not put it ahead of a gateway that may still respond.
     const comesLast = member.isTakenOut || (member.isHostLost && this.#core.registry.list.some(({ isTakenOut }) => isTakenOut))
-    return [...this.#fitness(member, inDoubt), comesLast, member.ejectedUntil > this.#updatedAt]
+    return [...this.#fitness(member, inDoubt), comesLast, member.ejectedUntil > this.at]
   }
 
   /** How a key orders gateways that are equally fit. */
   #preference(key: string, member: Member): Rank {
-    return [...this.#labelMismatches(member), !member.sameOrigin, rendezvous(key + member.url, this.#overload.weightOf(member))]
+    return [...this.#labelMismatches(member), !member.sameOrigin, rendezvous(key + member.url, this.overload.weightOf(member))]
   }
 
   #labelMismatches({ entry }: Member): Rank {
@@ -273,45 +255,23 @@ export class Ranking {
   }
 
   /** The previous page's gateway, if it is still among the best. The best tier has only the origin, if that is usable. */
-  #storedGateway(): Member | undefined {
-    const { env, options } = this.#core
-    const url = this.#visit.previous ?? (env.page && !options.sharedSessions && this.#holders.list(BROWSER_SESSION)[0]?.url)
-    return this.#candidates.find(({ member }) => member.url === url && member.latency.slowness === 1)?.member
+  #storedGateway(url: string | undefined): Member | undefined {
+    return this.candidates.find(({ member }) => member.url === url && member.latency.slowness === 1)?.member
   }
 
-  #update(): void {
-    const { env, registry, trust } = this.#core
-    const now = env.now()
-    if (this.#version === registry.version && now - this.#updatedAt < CACHE_MS) return
-    const members = registry.prune()
-    this.#version = registry.version
-    this.#updatedAt = now
-    this.#isPoolUnreachable = registry.isPoolUnreachable
-    // The latencies of an outdated pool are no evidence of a queue.
-    const measured = trust.countsAsEvidence ? members : []
-    this.#load.observe(measured, now)
-    this.#overload.update(measured, now)
-    this.#ranked = sortByRank(members, (member) => [...this.#tier(member), this.scoreOf(member)])
-    const [first] = this.#ranked
-    if (!first) {
-      this.#candidates = []
-      this.#current = undefined
-      return
-    }
+  #candidatesLike(first: Member, members: readonly Member[], { candidates }: Memory): Candidate[] {
     const bestTier = this.#tier(first)
-    const credits = new Map(this.#candidates.map(({ member, credit }) => [member, credit]))
+    const credits = new Map(candidates.map(({ member, credit }) => [member, credit]))
     // Each page starts its round-robin at its own gateway, so that short visits are spread too.
-    if (env.page && !credits.size) credits.set(first, Math.max(...members.map((member) => this.weightOf(member))))
-    this.#candidates = members
+    if (this.#core.env.page && !credits.size) credits.set(first, Math.max(...members.map((member) => this.weightOf(member))))
+    return members
       .filter((member) => compareRanks(this.#tier(member), bestTier) === 0)
       .map((member) => ({
         member,
-        baseWeight: this.#overload.weightOf(member),
+        baseWeight: this.overload.weightOf(member),
         weight: this.weightOf(member) * this.#slowStart(member),
         credit: credits.get(member) ?? 0,
       }))
-    const home = (this.#home = this.#nextHome(first, now))
-    this.#current = this.isWorse(home, first) ? first : home
   }
 
   /**
@@ -319,14 +279,10 @@ export class Ranking {
    * On a busy site it does not wait, because the pages would pile up at the gateway that last had room. A gateway that has failed
    * requests is still worth a delay. That does not hold in an overload, where requests fail at every gateway.
    */
-  #nextHome(first: Member, now: number): Member {
-    const movesAtOnce = this.#overload.includes(first) || (this.#load.isSiteBusy && !this.hasFailedRequests(first))
-    const home = movesAtOnce ? first : (this.#home ?? this.#storedGateway())
-    if (home && home !== first && this.#ranked.includes(home) && compareRanks(this.#standing(home, false), this.#standing(first, false)) <= 0) {
-      if (this.#returnAt === Infinity) this.#returnAt = now + this.#core.env.random() * RETURN_MS
-      if (now < this.#returnAt) return home
-    }
-    this.#returnAt = Infinity
-    return first
+  #nextHome(first: Member, memory: Memory): Member {
+    const movesAtOnce = this.overload.includes(first) || (this.load.isSiteBusy && !this.hasFailedRequests(first))
+    const home = movesAtOnce ? first : (memory.home ?? this.#storedGateway(memory.previousUrl()))
+    const isFit = home && this.#ranked.includes(home) && compareRanks(this.#standing(home, false), this.#standing(first, false)) <= 0
+    return isFit && this.at < memory.returnAt ? home : first
   }
 }

@@ -9,6 +9,7 @@ import { sortByRank } from '../order.js'
 import type { Explanation } from '../types.js'
 import { effectiveWeight, methodName, methodOf } from './methods.js'
 import { queueFactor } from './queues.js'
+import type { Ranker } from './ranker.js'
 import type { Ranking } from './ranking.js'
 
 /** A late reply counts for as long as a timely one, which the next routine probe replaces after about this time. */
@@ -58,12 +59,12 @@ export function readmittedQueueMs(gateway: Applicant, facts: Facts): number | un
  */
 export class Readmission {
   readonly #core: Core
-  readonly #ranking: Ranking
+  readonly #ranker: Ranker
   readonly #usedAt = new WeakMap<LateReply, number>()
 
-  constructor(core: Core, ranking: Ranking) {
+  constructor(core: Core, ranker: Ranker) {
     this.#core = core
-    this.#ranking = ranking
+    this.#ranker = ranker
   }
 
   /** The readmitted gateway that the page prefers to the ranking's choice, if there is one. */
@@ -104,6 +105,10 @@ export class Readmission {
     })
   }
 
+  get #ranking(): Ranking {
+    return this.#ranker.ranking
+  }
+
   /** The readmitted gateways, with their weights. */
   #readmitted(): Map<Member, number> {
     const { env, options: { deadAfter }, registry: { list } } = this.#core
@@ -123,8 +128,8 @@ export class Readmission {
   }
 
   get #isCurrentUsable(): boolean {
-    const { current } = this.#ranking
-    return !!current && this.#ranking.usable().includes(current)
+    const ranking = this.#ranking
+    return !!ranking.current && ranking.usable().includes(ranking.current)
   }
 
   /** Whether nothing but the gateways' load decides where this page's requests go. */

@@ -4,6 +4,7 @@ import type { Member } from '../gateways/member.js'
 import { isSafe } from '../request/policy.js'
 import { BROWSER_SESSION, type Holders } from './holders.js'
 import { methodName } from './methods.js'
+import type { Ranker } from './ranker.js'
 import type { Ranking } from './ranking.js'
 import type { Visit } from './visit.js'
 
@@ -19,15 +20,15 @@ interface SessionTraits {
 /** Decides which requests belong to a session, where a session begins, and when it moves. */
 export class Sessions {
   readonly #core: Core
-  readonly #ranking: Ranking
+  readonly #ranker: Ranker
   readonly #holders: Holders
   readonly #visit: Visit
   /** A new visitor has no session yet, but any request may log in. So they all go to this gateway, until it has trouble. */
   #provisional: Member | undefined
 
-  constructor(core: Core, ranking: Ranking, holders: Holders, visit: Visit) {
+  constructor(core: Core, ranker: Ranker, holders: Holders, visit: Visit) {
     this.#core = core
-    this.#ranking = ranking
+    this.#ranker = ranker
     this.#holders = holders
     this.#visit = visit
   }
@@ -49,6 +50,11 @@ export class Sessions {
     return hasCookies ? BROWSER_SESSION : undefined
   }
 
+  /** The app has made a request. From its first token on, the browser's session also has the writes that may ask for a new one. */
+  noteRequest(key: string | undefined, { headers }: SessionTraits): void {
+    if (key === undefined && this.#core.options.sharedSessions === false && headers?.has('Authorization')) this.#holders.noteToken()
+  }
+
   /** Whether this is the browser's session, and no gateway can have its state yet. `tie` ends that. */
   isProvisional(session: string | undefined): boolean {
     if (session !== BROWSER_SESSION || methodName(this.#core) === 'host-dependent' || this.#awaitsPool(session)) return false
@@ -68,10 +74,9 @@ export class Sessions {
   /** The gateway for a session's next request. There is none while that gateway may be a withheld one, since another would not know the user. */
   peek(session: string): Member | undefined {
     const { registry } = this.#core
-    const { current } = this.#ranking
     const holder = this.#claims(session).find((member) => this.#canHold(member, session))
     if (holder) return registry.isWithheld(holder) ? undefined : holder
-    if (session === BROWSER_SESSION) return this.#provisionalOr(current)
+    if (session === BROWSER_SESSION) return this.#provisionalOr(this.#ranking.current)
     return registry.list.length < registry.known.length ? undefined : this.#ranking.orderFor(session)[0]
   }
 
@@ -111,6 +116,7 @@ export class Sessions {
   followDrain(): void {
     const session = this.sessionOf(undefined, { credentials: 'include' })
     if (session === undefined) return
+    this.#holders.migrate(session)
     const holder = this.holder(session)
     if (!holder?.entry.alive || holder.entry.weight > 0) return
     const next = this.peek(session)
@@ -153,16 +159,19 @@ export class Sessions {
     if (foundOrigin) this.#holders.forget(BROWSER_SESSION)
   }
 
+  get #ranking(): Ranking {
+    return this.#ranker.ranking
+  }
+
   /** Whether a request has a token, or may ask for one. A new token must come from the gateway that will receive it, which is the session's. */
   #involvesToken({ headers, method = 'GET' }: SessionTraits): boolean {
-    if (!headers?.has('Authorization')) return !isSafe(method) && this.#holders.hasTokens
-    this.#holders.noteToken()
-    return true
+    return !!headers?.has('Authorization') || (!isSafe(method) && this.#holders.hasTokens)
   }
 
   /** The gateways that may have a session's state, the likeliest first. */
   #claims(session: string): Member[] {
-    return this.#holders.list(session, session === BROWSER_SESSION ? this.#ranking.origin() : undefined)
+    const wall = this.#core.env.wall()
+    return this.#holders.list(session, session === BROWSER_SESSION ? this.#ranking.origin() : undefined).filter(({ expiresAt }) => expiresAt > wall)
   }
 
   /** Whether a session may stay at this gateway. Only fresh and lasting evidence moves it. */

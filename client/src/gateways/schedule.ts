@@ -129,6 +129,7 @@ export class Schedule {
     if (!this.#running) return
     const { env, registry } = this.#core
     const now = env.now()
+    this.#choice.update()
     const shortlist = new Set(this.#choice.shortlist(SHORTLIST))
     const intervalMs = this.#intervalMs * Math.max(1, shortlist.size / SHORTLIST)
     const backoffMaxMs = registry.isReachable ? Math.max(BACKOFF_MAX_MS, intervalMs) : DEGRADED_BACKOFF_MAX_MS
