@@ -5,8 +5,9 @@ node_modules=(tests client/example)
 
 # Without optimisation, the build takes half the time. deploy/demo keeps that setting.
 prepare() {
-    cmake -G Ninja -B build/demo -DGLBP_TESTS=OFF -DCMAKE_BUILD_TYPE=None >/dev/null &&
-        cmake --build build/demo --target glbpd glbpctl >/dev/null
+    mkdir -p build/demo
+    flock build/demo/lock sh -ec 'cmake -G Ninja -B build/demo -DGLBP_TESTS=OFF -DCMAKE_BUILD_TYPE=None
+        cmake --build build/demo --target glbpd glbpctl' >/dev/null
 }
 
 # In a network namespace, so that the tutorial's ports are free.

@@ -3,24 +3,29 @@ import { computed, onScopeDispose, ref, type Ref } from 'vue'
 import type { Glbp } from 'glbp-client'
 import { useGLBP } from 'glbp-client/vue'
 import { Cards } from './cards'
-import { complaint } from './control'
+import { Control } from './control'
+import { Election } from './election'
 import type { EventLog } from './events'
 import EventList from './EventList.vue'
+import { Failures } from './failures'
 import FaultPanel from './FaultPanel.vue'
 import GatewayCard from './GatewayCard.vue'
 import KillPrompt from './KillPrompt.vue'
+import OrderStatus from './OrderStatus.vue'
+import { readRate } from './settings'
 import StatusBanner from './StatusBanner.vue'
 import { Traffic } from './traffic'
 import TrafficStrip from './TrafficStrip.vue'
 
-const { glbp, events, hints, nodes } = defineProps<{
+const { glbp, events, hints, nodes, agents } = defineProps<{
   glbp: Glbp
   events: EventLog
   hints: Ref<string[]>
   nodes: Record<string, string>
+  agents: readonly string[]
 }>()
 
-const { gatewayPool, status, aliveCount, activeGateway, fetch } = useGLBP()
+const { gatewayPool, status, activeGateway, fetch } = useGLBP()
 const tick = ref(0)
 const ticking = setInterval(() => tick.value++, 500)
 const cards = new Cards(glbp, gatewayPool, tick)
@@ -28,10 +33,15 @@ const names = Object.keys(nodes)
 for (const name of names) cards.learn(nodes[name]!, name)
 events.follow(glbp, cards.nameOf)
 
-const traffic = new Traffic(fetch, ({ url, node }) => {
-  if (url !== undefined && node !== undefined) cards.learn(url, node)
+const election = new Election(agents, events)
+const isWhole = () => cards.list.value.every(({ alive, weight }) => alive && weight > 0)
+const control = names.length ? new Control(names, events, isWhole) : undefined
+const failures = new Failures(events)
+const traffic = new Traffic(fetch, (one) => {
+  if (one.url !== undefined && one.node !== undefined) cards.learn(one.url, one.node)
+  failures.note(one)
 })
-traffic.setRate(Number(new URLSearchParams(location.search).get('rate') ?? 20))
+traffic.setRate(readRate((text) => events.add(text, 'bad')))
 onScopeDispose(() => {
   clearInterval(ticking)
   traffic.setRate(0)
@@ -39,50 +49,62 @@ onScopeDispose(() => {
 // For the browser's console, and for the tests.
 Object.assign(window, { demo: { glbp, traffic, events } })
 
-const pool = computed(() => {
-  void gatewayPool.value
-  return glbp.pool
+const failure = computed(() => {
+  void tick.value
+  const { value } = failures.current
+  return traffic.isCurrent ? value : undefined
+})
+// The client is "ok" as long as some gateway responds, however badly.
+const badge = computed(() => {
+  void tick.value
+  if (status.value !== 'ok') return status.value
+  if (failure.value) return 'failing'
+  return traffic.isWaiting ? 'slow' : 'ok'
 })
 const inUse = computed(() => {
   const card = cards.list.value.find(({ url }) => url === activeGateway.value?.url)
   return status.value === 'ok' && card?.alive ? card.name : undefined
 })
-const anyDown = computed(() => status.value === 'degraded' || cards.list.value.some(({ alive }) => !alive))
-const isWhole = () => aliveCount.value === names.length
 </script>
 
 <template>
   <header>
     <h1>glbpd</h1>
-    <span class="badge" :class="status" data-test="status">{{ status }}</span>
+    <span class="badge" :class="badge" data-test="status">{{ badge }}</span>
   </header>
 
-  <TrafficStrip :traffic :cards="cards.list.value" :in-use>
-    <KillPrompt :nodes="names" :in-use :any-down />
-    <p v-if="complaint" class="bad" role="alert">{{ complaint }}</p>
+  <TrafficStrip :traffic :cards="cards.list.value" :in-use :leader="election.result.value?.leader">
+    <KillPrompt :control :in-use />
   </TrafficStrip>
-  <StatusBanner :status :hints="hints.value" :gateways="gatewayPool.length" />
-  <FaultPanel v-if="names.length" :nodes="names" :in-use :is-whole />
+  <FaultPanel v-if="control" :control :election :in-use />
 
   <section aria-label="Gateways">
     <div class="cards">
       <GatewayCard
         v-for="card in cards.list.value" :key="card.url" :card
         :served="traffic.shown.value && (traffic.byUrl.get(card.url) ?? 0)"
-        :best="card.name === inUse" :status
+        :best="card.name === inUse" :status :role="election.roleOf(card.name)" :is-pool-old="election.isSilent.value"
+        :refusal="failure?.refusal?.url === card.url ? failure.refusal.status : undefined"
       />
     </div>
-    <p v-if="pool?.group" class="group">
-      group <b>{{ pool.group }}</b> · leader (AVG) <b>{{ pool.avg }}</b> · standby <b>{{ pool.standby || 'none' }}</b>
-      <span class="quiet wide"> · term {{ pool.term }} · version {{ pool.version }}</span>
+    <p v-if="election.result.value" class="group quiet">
+      Each host runs an agent beside its gateway. The agents elect a <b>leader</b>, which sets the weights.
+      If the leader's host fails, the <b>standby</b> takes over.
     </p>
-    <p v-else class="group">no agent has responded yet: the static list is in use</p>
+    <p v-else-if="election.isSilent.value" class="group bad" data-test="no-agent">
+      No agent responds, so no leader is known. The page goes on with the last list of gateways that it had.
+    </p>
   </section>
 
-  <EventList :lines="events.lines.value" />
+  <EventList :lines="events.lines.value" :with-names="cards.withNames" />
 
   <footer>
-    Each request goes from this page straight to a gateway; <a href="https://vuejs.org">Vue</a> and
-    <code>glbp-client</code> choose which.
+    Each request goes from this page straight to a gateway, which <code>glbp-client</code> chooses.
+    The page is written with <a href="https://vuejs.org">Vue</a>.
   </footer>
+
+  <div class="notices">
+    <OrderStatus v-if="control" :control />
+    <StatusBanner :status :failure :is-slow="badge === 'slow'" :hints="hints.value" :gateways="gatewayPool.length" :with-names="cards.withNames" />
+  </div>
 </template>

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import type { Line } from './events'
 
-defineProps<{ lines: readonly Line[] }>()
+defineProps<{ lines: readonly Line[]; withNames: (text: string) => string }>()
 const time = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' })
 </script>
 
@@ -12,7 +12,7 @@ const time = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' })
     <ol class="events" tabindex="0" aria-live="polite">
       <li v-for="line in lines" :key="line.id" :class="line.tone">
         <time :datetime="line.at.toISOString()">{{ time.format(line.at) }}</time>
-        <span>{{ line.text }}<small v-if="line.times > 1"> × {{ line.times }}</small></span>
+        <span>{{ withNames(line.text) }}<small v-if="line.times > 1"> × {{ line.times }}</small></span>
       </li>
     </ol>
   </section>

@@ -1,22 +1,29 @@
 <script setup lang="ts">
-import { ACTIONS, busy, MEND, order, rollingRestart } from './control'
+import { FAULTS, POWER_OFF, RESTORE } from './actions'
+import type { Control } from './control'
+import type { Election } from './election'
+import OrderButton from './OrderButton.vue'
+import RoleBadge from './RoleBadge.vue'
 
-defineProps<{ nodes: string[]; inUse: string | undefined; isWhole: () => boolean }>()
+defineProps<{ control: Control; election: Election; inUse: string | undefined }>()
 </script>
 
 <template>
   <details class="panel faults">
-    <summary>More faults</summary>
-    <div v-for="node in nodes" :key="node" role="group" :aria-label="node">
-      <p><b>{{ node }}</b> <span v-if="node === inUse" class="quiet">in use</span></p>
-      <button v-for="{ what, label, title } in ACTIONS" :key="what" :title :disabled="busy" @click="order([node], what)">{{ label }}</button>
-      <button class="mend" :title="MEND.title" :disabled="busy" @click="order([node], MEND.what)">{{ MEND.label }}</button>
+    <summary>More faults <span class="quiet">· power off the leader to see an election</span></summary>
+    <div v-for="node in control.nodes" :key="node" role="group" :aria-label="node">
+      <p><b>{{ node }}</b> <RoleBadge :role="election.roleOf(node)" /> <span v-if="node === inUse" class="quiet">in use</span></p>
+      <OrderButton
+        v-for="action in [...FAULTS, RESTORE]" :key="action.what" :title="action.title"
+        :class="{ mend: action === RESTORE, applied: control.has(node, action) }"
+        :enabled="control.can(action, [node])" @press="control.order(action, [node])"
+      >{{ action.label }}</OrderButton>
     </div>
     <div role="group" aria-label="all">
       <p><b>all</b></p>
-      <button :disabled="busy" @click="rollingRestart(nodes, isWhole)">Rolling restart</button>
-      <button :disabled="busy" @click="order(nodes, 'off')">All off</button>
-      <button class="mend" :disabled="busy" @click="order(nodes, MEND.what)">Restore all</button>
+      <OrderButton title="restarts the hosts one by one; needs hosts without faults" :enabled="control.canRestart" @press="control.rollingRestart()">Rolling restart</OrderButton>
+      <OrderButton :enabled="control.can(POWER_OFF, control.nodes)" @press="control.order(POWER_OFF, control.nodes)">All off</OrderButton>
+      <OrderButton class="mend" :enabled="control.can(RESTORE, control.nodes)" @press="control.order(RESTORE, control.nodes)">Restore all</OrderButton>
     </div>
   </details>
 </template>

@@ -5,7 +5,7 @@ import { updateOutages, type Outage } from './outages'
 import { drawStrip, secondsIn } from './strip'
 import type { Traffic } from './traffic'
 
-const { traffic, cards } = defineProps<{ traffic: Traffic; cards: Card[]; inUse: string | undefined }>()
+const { traffic, cards } = defineProps<{ traffic: Traffic; cards: Card[]; inUse: string | undefined; leader: string | undefined }>()
 const canvas = useTemplateRef('canvas')
 const seconds = ref(30)
 const RATES = [0, 5, 20, 50]
@@ -34,7 +34,8 @@ onScopeDispose(() => clearTimeout(timer))
       <ul aria-hidden="true">
         <li v-for="card in cards" :key="card.url" :style="{ '--colour': card.colour }">
           {{ card.name }}
-          <small>{{ card.name === inUse ? 'in use' : '' }}</small>
+          <small v-if="card.name === leader"><b>leader</b></small>
+          <small v-if="card.name === inUse">in use</small>
         </li>
       </ul>
       <canvas ref="canvas" role="img" :aria-label="`who served each request of the last ${seconds} s`" :style="{ '--lanes': cards.length }" />

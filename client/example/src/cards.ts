@@ -59,6 +59,10 @@ export class Cards {
     return (origin && this.#names.value.get(origin)) || url.replace(/^https?:\/\//, '')
   }
 
+  /** Replaces the gateways' urls in a text by their names. A url with a path stays, because the path matters. */
+  readonly withNames = (text: string): string =>
+    text.replace(/https?:\/\/[^\s,"()]*[^\s,"():.]/g, (url) => (this.#names.value.has(url) ? this.nameOf(url) : url))
+
   #card(url: string, colour: string): Card {
     const gateway = this.#glbp.explain().find((other) => other.url === url)
     return {

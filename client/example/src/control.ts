@@ -1,57 +1,126 @@
-import { ref } from 'vue'
+import { ref, shallowRef } from 'vue'
+import { applies, RESTORE, type Action } from './actions'
+import type { EventLog } from './events'
+import { repeat, sleep } from './repeat'
 
-export interface Action {
-  what: string
-  label: string
-  title: string
-}
+/** For each host, the faults that are in effect. */
+type Faults = Record<string, string[]>
 
-/** The faults that the demo's server can make (deploy/lib/nodes.sh). */
-export const ACTIONS: readonly Action[] = [
-  { what: 'kill', label: 'Kill', title: 'kill -9 of the BFF' },
-  { what: 'freeze', label: 'Freeze', title: 'SIGSTOP of the BFF: connections stay open without a response' },
-  { what: 'fail', label: '503', title: 'the BFF returns 503' },
-  { what: 'break', label: 'API 500', title: 'a bad release: the BFF passes its health checks, but its API returns 500' },
-  { what: 'lag', label: '+250 ms', title: 'the BFF stays healthy but responds 250 ms later, so its share drops' },
-  { what: 'slow', label: '+3 s', title: 'the BFF responds after 3 s and fails its health checks' },
-  { what: 'drain', label: 'Drain', title: 'glbpctl drain: it gets no more requests' },
-  { what: 'off', label: 'Power off', title: 'kill -9 of BFF and agent together' },
-]
-export const MEND: Action = { what: 'mend', label: 'Restore', title: 'restarts what is down and clears all faults' }
+const POLL_MS = 2000
+const FAULTS_MS = 10_000
+/** The server gives up on an order after 30 s. */
+const ORDER_MS = 35_000
+const RETURN_MS = 30_000
 
-/** The error of the last order, if it failed. */
-export const complaint = ref('')
-export const busy = ref(false)
+/** Sends orders to the demo's server, one at a time, and follows the hosts' faults. */
+export class Control {
+  readonly nodes: readonly string[]
+  /** The order that is running. */
+  readonly running = ref('')
+  /** The error of the last order, if it failed. */
+  readonly complaint = ref('')
+  readonly isServerLost = ref(false)
+  /** Whether any host has had a fault since the page was opened. */
+  readonly hasSeenFault = ref(false)
+  readonly #faults = shallowRef<Faults>()
+  readonly #events: EventLog
+  readonly #isWhole: () => boolean
+  #reads = 0
+  #latestRead = 0
 
-/** Sends an order to several nodes at once. */
-export async function order(nodes: readonly string[], what: string): Promise<void> {
-  busy.value = true
-  complaint.value = ''
-  try {
-    await Promise.all(nodes.map((node) => send(node, what)))
-  } catch (error) {
-    complaint.value = `${what}: ${(error as Error).message}`
-  } finally {
-    busy.value = false
+  /** @param isWhole whether the client has all gateways in rotation. */
+  constructor(nodes: readonly string[], events: EventLog, isWhole: () => boolean) {
+    this.nodes = nodes
+    this.#events = events
+    this.#isWhole = isWhole
+    // Another tab or a terminal can cause faults too.
+    void repeat(POLL_MS, () => this.#readFaults())
+  }
+
+  has(node: string, { what }: Action): boolean {
+    return !!this.#faults.value?.[node]?.includes(what)
+  }
+
+  /** Whether the action can be ordered now, for at least one of these hosts. */
+  can(action: Action, nodes: readonly string[]): boolean {
+    return !this.running.value && this.#targets(action, nodes).length > 0
+  }
+
+  /** A rolling restart needs the other hosts to serve meanwhile, and would clear some faults. */
+  get canRestart(): boolean {
+    return !this.running.value && !!this.#faults.value && !this.can(RESTORE, this.nodes)
+  }
+
+  /** Sends an order at once to those of the hosts to which it applies. */
+  order(action: Action, nodes: readonly string[]): Promise<void> {
+    const targets = this.#targets(action, nodes)
+    return this.#run(`${action.label} ${targets.join(', ')}`, async () => {
+      const results = await Promise.allSettled(targets.map((node) => send(node, action.what)))
+      for (const result of results) if (result.status === 'rejected') throw result.reason
+    })
+  }
+
+  /** Restarts one host after the other. Each waits until the client has the one before back. */
+  rollingRestart(): Promise<void> {
+    return this.#run('Rolling restart', async () => {
+      for (const node of this.nodes) {
+        await this.#untilWhole()
+        this.running.value = `Rolling restart, now ${node}`
+        await send(node, 'restart')
+      }
+      await this.#untilWhole()
+    })
+  }
+
+  #targets(action: Action, nodes: readonly string[]): string[] {
+    return nodes.filter((node) => {
+      const faults = this.#faults.value?.[node]
+      return faults && applies(action, faults)
+    })
+  }
+
+  async #run(name: string, work: () => Promise<void>): Promise<void> {
+    this.running.value = name
+    this.complaint.value = ''
+    this.#events.add(`you ordered: ${name}`)
+    try {
+      await work()
+    } catch (error) {
+      this.complaint.value = `"${name}" failed: ${(error as Error).message}`
+      this.#events.add(this.complaint.value, 'bad')
+    }
+    await this.#readFaults()
+    this.running.value = ''
+  }
+
+  async #untilWhole(): Promise<void> {
+    const end = performance.now() + RETURN_MS
+    while (!this.#isWhole()) {
+      if (performance.now() > end) throw new Error(`a gateway is still out of rotation after ${RETURN_MS / 1000} s`)
+      await sleep(200)
+    }
+  }
+
+  async #readFaults(): Promise<void> {
+    const read = ++this.#reads
+    const faults = await ask<Faults>(FAULTS_MS).catch(() => undefined)
+    // A read that began before an order ended must not replace a later one.
+    if (read < this.#latestRead) return
+    this.#latestRead = read
+    this.#faults.value = faults
+    this.isServerLost.value = !faults
+    this.hasSeenFault.value ||= this.#targets(RESTORE, this.nodes).length > 0
   }
 }
 
-async function send(node: string, what: string): Promise<void> {
-  const answer = await fetch('control', {
-    method: 'POST',
-    headers: { 'Content-Type': 'application/json' },
-    body: JSON.stringify({ node, what }),
+function send(node: string, what: string): Promise<unknown> {
+  return ask(ORDER_MS, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ node, what }) })
+}
+
+async function ask<T>(limitMs: number, init?: RequestInit): Promise<T> {
+  const answer = await fetch('control', { ...init, signal: AbortSignal.timeout(limitMs) }).catch(() => {
+    throw new Error('the demo does not respond')
   })
   if (!answer.ok) throw new Error(((await answer.json()) as { error: string }).error)
-}
-
-/** Restarts one node after the other. Each waits until the one before is back. */
-export async function rollingRestart(nodes: readonly string[], isWhole: () => boolean): Promise<void> {
-  for (const node of nodes) {
-    await order([node], 'restart')
-    if (complaint.value) return
-    busy.value = true
-    for (let waited = 0; waited < 15_000 && !isWhole(); waited += 200) await new Promise((done) => setTimeout(done, 200))
-    busy.value = false
-  }
+  return (await answer.json()) as T
 }

@@ -1,7 +1,7 @@
 import { shallowRef } from 'vue'
 import type { Glbp, Pool } from 'glbp-client'
 
-export type Tone = 'good' | 'bad' | 'plain'
+export type Tone = 'good' | 'bad' | 'election' | 'plain'
 
 export interface Line {
   id: number
@@ -15,7 +15,7 @@ export interface Line {
 const KEPT = 200
 const TOGETHER_MS = 10_000
 
-/** A log of events, the latest first. */
+/** A log of events, the latest first. An event that repeats within a few seconds moves to the top, and is counted. */
 export class EventLog {
   readonly lines = shallowRef<readonly Line[]>([])
   #next = 1
@@ -23,10 +23,9 @@ export class EventLog {
   add(text: string, tone: Tone = 'plain'): void {
     const at = new Date()
     const lines = this.lines.value
-    const same = lines.findIndex((line) => line.text === text && at.getTime() - line.at.getTime() < TOGETHER_MS)
-    this.lines.value = same < 0
-      ? [{ id: this.#next++, at, text, tone, times: 1 }, ...lines.slice(0, KEPT - 1)]
-      : lines.map((line, k) => (k === same ? { ...line, times: line.times + 1 } : line))
+    const same = lines.find((line) => line.text === text && at.getTime() - line.at.getTime() < TOGETHER_MS)
+    const latest = { id: same?.id ?? this.#next++, at, text, tone, times: (same?.times ?? 0) + 1 }
+    this.lines.value = [latest, ...lines.filter((line) => line !== same)].slice(0, KEPT)
   }
 
   /** @param nameOf the name of the gateway with that url. */
@@ -37,20 +36,29 @@ export class EventLog {
       for (const text of differences(before, pool)) this.add(text)
       before = pool
     })
-    glbp.on('failover', ({ from, reason }) => this.add(`a request left ${nameOf(from)} for another: ${reason}`))
-    glbp.on('degraded', () => this.add('no gateway answers', 'bad'))
+    glbp.on('failover', ({ from, to, reason }) => {
+      // During an outage, every request tries several gateways.
+      if (glbp.status !== 'ok') return
+      this.add(`a request was retried at ${nameOf(to)}, because ${nameOf(from)} ${describe(reason)}`)
+    })
+    glbp.on('degraded', () => this.add('no gateway is available', 'bad'))
     glbp.on('offline', () => this.add('the browser is offline', 'bad'))
-    glbp.on('recovered', () => this.add('requests are served again', 'good'))
+    glbp.on('recovered', () => this.add('a gateway is available again', 'good'))
   }
+}
+
+/** @param reason of a failover: a status, `slow`, or an error. */
+function describe(reason: string): string {
+  if (/^\d+$/.test(reason)) return `responded with status ${reason}`
+  return reason === 'slow' ? 'was slow' : 'did not respond'
 }
 
 /** The news in a pool, for people. */
 export function differences(before: Pool | undefined, pool: Pool): string[] {
   const lines: string[] = []
-  if (pool.avg !== before?.avg || pool.term !== before.term) lines.push(`the AVG is ${pool.avg}, term ${pool.term}`)
   for (const { id, state, weight } of pool.gateways) {
     const old = before?.gateways.find((other) => other.id === id)
-    if (state !== old?.state) lines.push(`${id} is ${state}`)
+    if (state !== old?.state) lines.push(`the pool shows ${id} as ${state}`)
     else if (weight !== old.weight) lines.push(`${id} has weight ${weight}`)
   }
   // The static list has no names.

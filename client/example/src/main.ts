@@ -6,7 +6,7 @@ import { EventLog } from './events'
 import { readSettings } from './settings'
 import './style.css'
 
-const HINTS = 20
+const HINTS = 3
 const { options, nodes } = await readSettings()
 const events = new EventLog()
 const hints = ref<string[]>([])
@@ -17,9 +17,10 @@ const glbp = createGlbp({
     warn(text) {
       console.warn(`glbp: ${text}`)
       events.add(text, / is back/.test(text) ? 'good' : 'bad')
-      hints.value = [text, ...hints.value.filter((other) => other !== text)].slice(0, HINTS)
+      // Only a mistake in the setup lasts. The other warnings are soon out of date.
+      if (text.includes('CORS')) hints.value = [text, ...hints.value.filter((other) => other !== text)].slice(0, HINTS)
     },
   },
 })
 glbp.on('recovered', () => (hints.value = []))
-createApp(App, { glbp, events, hints, nodes }).use(createGlbpPlugin(glbp)).mount('#app')
+createApp(App, { glbp, events, hints, nodes, agents: options.agents ?? [] }).use(createGlbpPlugin(glbp)).mount('#app')

@@ -8,6 +8,19 @@ export interface Settings {
   nodes: Record<string, string>
 }
 
+const DEFAULT_RATE = 20
+const RATE = { min: 0.1, max: 200 }
+
+/** The requests per second that the page's URL asks for. @param complain gets the reason if that value is not used. */
+export function readRate(complain: (text: string) => void): number {
+  const text = new URLSearchParams(location.search).get('rate')
+  if (!text) return DEFAULT_RATE
+  const rate = Number(text)
+  if (rate === 0 || (rate >= RATE.min && rate <= RATE.max)) return rate
+  complain(`?rate= must be 0, or a number from ${RATE.min} to ${RATE.max}, so the page sends ${DEFAULT_RATE} requests per second`)
+  return DEFAULT_RATE
+}
+
 /** The server's config.json; without one, the section `frontend` of this folder's gateway.json. */
 export async function readSettings(): Promise<Settings> {
   try {

@@ -1,0 +1,64 @@
+import { ref, shallowRef } from 'vue'
+import type { Pool } from 'glbp-client'
+import type { EventLog } from './events'
+import { repeat } from './repeat'
+
+export type Role = 'leader' | 'standby'
+
+const POLL_MS = 1000
+const RESPONSE_MS = 2000
+
+/**
+ * Follows the agents' election. It asks the agents itself, because the client needs no leader: the client fetches the pool only every few
+ * seconds, and keeps the last one when all agents are gone.
+ */
+export class Election {
+  /** Undefined while no agent serves a pool. */
+  readonly result = shallowRef<Record<Role, string>>()
+  /** The agents have been asked, and none serves a pool. */
+  readonly isSilent = ref(false)
+  readonly #events: EventLog
+  /** The agent that responded last comes first. */
+  #agents: readonly string[]
+  #lastLeader: string | undefined
+
+  /** @param agents the URLs of their pools. */
+  constructor(agents: readonly string[], events: EventLog) {
+    this.#agents = agents
+    this.#events = events
+    if (agents.length) void repeat(POLL_MS, () => this.#update())
+  }
+
+  roleOf(name: string): Role | undefined {
+    return (['leader', 'standby'] as const).find((role) => this.result.value?.[role] === name)
+  }
+
+  async #update(): Promise<void> {
+    const pool = await this.#fetchPool()
+    if (!pool && !this.isSilent.value) this.#events.add('no agent responds, so no leader is known', 'bad')
+    if (pool) this.#report(pool)
+    this.isSilent.value = !pool
+    this.result.value = pool && { leader: pool.avg, standby: pool.standby }
+  }
+
+  #report({ avg: leader, standby }: Pool): void {
+    const before = this.result.value
+    if (standby && standby !== before?.standby) this.#events.add(`${standby} is the standby`)
+    if (leader === before?.leader) return
+    const isNew = this.#lastLeader && leader !== this.#lastLeader
+    this.#events.add(isNew ? `the leader changed from ${this.#lastLeader} to ${leader}` : `${leader} is the leader`, 'election')
+    this.#lastLeader = leader
+  }
+
+  async #fetchPool(): Promise<Pool | undefined> {
+    for (const agent of this.#agents) {
+      const pool = await fetch(agent, { cache: 'no-store', signal: AbortSignal.timeout(RESPONSE_MS) })
+        .then((response) => (response.ok ? (response.json() as Promise<Pool>) : undefined))
+        .catch(() => undefined)
+      if (!pool?.avg) continue
+      this.#agents = [agent, ...this.#agents.filter((other) => other !== agent)]
+      return pool
+    }
+    return undefined
+  }
+}

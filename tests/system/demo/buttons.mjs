@@ -1,0 +1,148 @@
+// Each button does what it says, as often as it is pressed.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { eventually, until } from '../../support/wait.mjs';
+import { NODES } from './running-demo.mjs';
+
+const otherThan = (node) => NODES.find((other) => other !== node);
+const pids = (demo) => NODES.flatMap((node) => [demo.pid(node, 'agent'), demo.pid(node, 'bff')]);
+
+/** For each button of a host: the responses of its gateway, its state in the pool, and the buttons that it leaves disabled. */
+const EFFECTS = {
+  Kill: { health: 'refused', state: 'down', disables: ['Kill', 'Freeze', '503', 'API 500', '+250 ms', '+3 s'] },
+  Freeze: { health: 'silent', state: 'down', disables: ['Freeze', '503', 'API 500', '+250 ms', '+3 s'] },
+  503: { health: 503, state: 'down', disables: ['503'] },
+  'API 500': { health: 200, api: 500, state: 'active', disables: ['API 500'] },
+  '+250 ms': { health: 200, atLeastMs: 240, state: 'active', disables: ['+250 ms'] },
+  '+3 s': { health: 200, atLeastMs: 2900, state: 'down', disables: ['+3 s'] },
+  Drain: { health: 200, state: 'draining', disables: ['Drain'] },
+  'Power off': { health: 'refused', state: 'down', hasAgent: false, disables: ['Kill', 'Freeze', '503', 'API 500', '+250 ms', '+3 s', 'Drain', 'Power off'] },
+};
+
+async function checkEffect(demo, node, { health, api = health, atLeastMs = 0, state, hasAgent = true }) {
+  const responses = await Promise.all(['/health', '/api/whoami'].map((path) => demo.request(node, path)));
+  assert.deepEqual(responses.map(({ status }) => status), [health, api]);
+  assert.ok(responses[1].ms >= atLeastMs, `it responded after ${responses[1].ms} ms`);
+  assert.equal(!!await demo.pool(node), hasAgent);
+  await eventually(async () => assert.equal((await demo.pool(otherThan(node)))?.gateways.find(({ id }) => id === node).state, state));
+}
+
+export const buttons = {
+  async 'a host is powered off and restored twice, with a reload between'({ demo, open }) {
+    const visitor = await open();
+    for (const round of [1, 2]) {
+      await visitor.press('bff-1', 'Power off');
+      await checkEffect(demo, 'bff-1', EFFECTS['Power off']);
+      await visitor.press('bff-1', 'Restore');
+      await demo.untilWhole();
+      if (round === 1) await visitor.reload();
+    }
+  },
+
+  async 'every button has its effect, and the hosts can be restored after each'({ demo, open, t }) {
+    const visitor = await open();
+    const labels = await visitor.labels('bff-1');
+    const faults = labels.filter((label) => label !== 'Restore');
+    assert.deepEqual(faults.toSorted(), Object.keys(EFFECTS).sort());
+    assert.deepEqual(await visitor.labels('all'), ['Rolling restart', 'All off', 'Restore all']);
+
+    for (const [k, label] of faults.entries()) {
+      const node = NODES[k % NODES.length];
+      await t.test(`${label} on ${node}`, async () => {
+        await visitor.offers(node, faults);
+        await visitor.press(node, label);
+        await checkEffect(demo, node, EFFECTS[label]);
+        await visitor.offers(node, labels.filter((other) => !EFFECTS[label].disables.includes(other)));
+        await visitor.offers('all', ['All off', 'Restore all']);
+        assert.ok(await visitor.button('top', 'Restore all').isEnabled());
+        await visitor.press(node, 'Restore');
+        await demo.untilWhole();
+      });
+    }
+
+    await t.test('Kill the gateway in use', async () => {
+      await visitor.inUse();
+      await visitor.press('top', 'Kill the gateway in use');
+      const [victim] = /bff-\d/.exec((await visitor.events()).find((text) => text.startsWith('you ordered')));
+      await checkEffect(demo, victim, EFFECTS.Kill);
+      await visitor.press('top', 'Restore all');
+      await demo.untilWhole();
+    });
+
+    for (const round of [1, 2]) {
+      await t.test(`All off, round ${round}`, async () => {
+        await visitor.press('all', 'All off');
+        for (const node of NODES) assert.deepEqual([(await demo.request(node, '/health')).status, await demo.pool(node)], ['refused', undefined]);
+        await visitor.offers('all', ['Restore all']);
+        await visitor.offers('top', ['Restore all']);
+        await visitor.press('all', 'Restore all');
+        await demo.untilWhole();
+      });
+    }
+
+    await t.test('Rolling restart', async () => {
+      await visitor.tab.shows('ok');
+      const before = pids(demo);
+      const begun = Date.now();
+      await visitor.press('all', 'Rolling restart');
+      assert.deepEqual(pids(demo).filter((pid) => before.includes(pid)), []);
+      await demo.untilWhole();
+      const requests = (await visitor.tab.requests()).filter(({ at }) => at > begun);
+      assert.ok(requests.length > 0);
+      assert.deepEqual(requests.filter(({ error }) => error), []);
+    });
+  },
+
+  async 'the buttons follow faults from the terminal, and one press restores several'({ demo, open }) {
+    const visitor = await open();
+    await visitor.offers('all', ['Rolling restart', 'All off']);
+    assert.deepEqual(await visitor.labels('top'), ['Kill the gateway in use']);
+    demo.type('d 1');
+    demo.type('b 1');
+    process.kill(demo.pid('bff-2', 'agent'), 'SIGKILL');
+    process.kill(demo.pid('bff-3', 'agent'), 'SIGSTOP');
+    await visitor.offers('bff-1', ['Power off', 'Restore']);
+    for (const node of ['bff-2', 'bff-3'])
+      await visitor.offers(node, ['Kill', 'Freeze', '503', 'API 500', '+250 ms', '+3 s', 'Power off', 'Restore']);
+    await visitor.press('top', 'Restore all');
+    await demo.untilWhole();
+  },
+
+  async "a button keeps the keyboard's focus, and does nothing while it is disabled"({ demo, open }) {
+    const visitor = await open();
+    for (const [row, label] of [['bff-2', 'Drain'], ['top', 'Restore all']]) {
+      const button = visitor.button(row, label);
+      await until(`${label} is enabled`, () => button.isEnabled());
+      await button.press('Enter');
+      await visitor.untilIdle();
+      assert.ok(await button.isDisabled());
+      assert.ok(await button.evaluate((element) => element === document.activeElement), `${label} has lost the focus`);
+      await visitor.page.keyboard.press('Enter');
+    }
+    assert.deepEqual((await visitor.events()).filter((text) => text.startsWith('you ordered')), ['you ordered: Restore bff-2', 'you ordered: Drain bff-2']);
+    await demo.untilWhole();
+  },
+
+  async 'the page shows a running order, and gives up on one that does not end'({ demo, open, t }) {
+    // One order waits for its host's lock. The other one gets no response from the server.
+    const holder = spawn('flock', [join(demo.dir, 'bff-1/lock'), 'sh', '-c', 'echo locked; cat']);
+    t.after(() => holder.stdin.end());
+    await once(holder.stdout, 'data');
+    const [blocked, unheard] = [await open(), await open()];
+    await unheard.page.route('**/control', (route) => route.request().method() === 'POST' || route.continue());
+
+    await Promise.all([[blocked, 'it did not end within 30 s'], [unheard, 'the demo does not respond']].map(async ([visitor, reason]) => {
+      await visitor.button('bff-1', 'Kill').click();
+      assert.equal(await visitor.running.innerText(), 'Running: Kill bff-1 …');
+      await visitor.offers('bff-2', []);
+      await visitor.untilIdle();
+      assert.equal(await visitor.complaint.innerText(), `"Kill bff-1" failed: ${reason}`);
+    }));
+    holder.stdin.end();
+    // This order would follow the abandoned one, if that still waited for the lock.
+    await blocked.press('bff-1', 'Drain');
+    await checkEffect(demo, 'bff-1', EFFECTS.Drain);
+  },
+};

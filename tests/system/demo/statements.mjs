@@ -1,0 +1,126 @@
+// The page says what is true now.
+import assert from 'node:assert/strict';
+import { eventually } from '../../support/wait.mjs';
+import { NODES } from './running-demo.mjs';
+
+const PHONE = { width: 360, height: 740 };
+const OUTAGE = 'no gateway is available';
+const RECOVERY = 'a gateway is available again';
+
+async function pressForAll(visitor, label) {
+  for (const node of NODES) await visitor.press(node, label);
+}
+
+async function showsNoOldFacts(visitor) {
+  await visitor.tab.shows('degraded');
+  await visitor.page.locator('[data-test=no-agent]').waitFor();
+  await visitor.showsRoles({});
+  await eventually(async () => {
+    for (const node of NODES) {
+      const text = (await visitor.card(node).innerText()).replaceAll(/\s+/g, ' ');
+      assert.match(text, /last weight \d+ latency – .* 0 % of pages/);
+      assert.doesNotMatch(text, /active|in use/);
+    }
+    assert.doesNotMatch(await visitor.page.locator('.strip').innerText(), /leader|in use/);
+  });
+}
+
+export const statements = {
+  async 'an election moves the marks on the cards, and its event names both leaders'({ demo, open }) {
+    const visitor = await open();
+    const { avg: leader, standby } = await demo.untilWhole();
+    await visitor.showsRoles({ leader, standby });
+    await visitor.press(leader, 'Power off');
+    await visitor.showsRoles({ leader: standby, standby: NODES.find((node) => ![leader, standby].includes(node)) });
+    await visitor.logs(`the leader changed from ${leader} to ${standby}`);
+    await visitor.card(leader).getByText('0 % of pages', { exact: true }).waitFor();
+  },
+
+  async 'the events call a gateway by its name'({ open }) {
+    const visitor = await open();
+    const victim = await visitor.inUse();
+    await visitor.press(victim, 'Kill');
+    await visitor.logs(`${victim} fails its probes`);
+    await visitor.press(victim, 'Restore');
+    await visitor.logs(`${victim} is back`);
+    assert.deepEqual((await visitor.events()).filter((text) => /:3000(?!\/)|AVG/.test(text)), []);
+  },
+
+  async 'with API 500 on all gateways, the page says that requests fail, and why'({ open }) {
+    const visitor = await open();
+    await visitor.page.setViewportSize(PHONE);
+    await pressForAll(visitor, 'API 500');
+    const banner = visitor.page.locator('[data-test=failure]');
+    await visitor.tab.shows('failing');
+    assert.match(await banner.innerText(), /^Requests fail: bff-\d responds with status 500/);
+    await visitor.logs(/requests fail: bff-\d responds with status 500/);
+    await visitor.page.locator('[data-test=refusal]').waitFor();
+    for (const place of ['header', 'footer']) {
+      await visitor.page.locator(place).scrollIntoViewIfNeeded();
+      const { y, height } = await banner.boundingBox();
+      assert.ok(y >= 0 && y + height <= PHONE.height, `the banner is out of view at the ${place}`);
+    }
+    assert.ok(await visitor.page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'the page is too wide');
+
+    await visitor.press('all', 'Restore all');
+    await visitor.tab.shows('ok');
+    assert.equal(await banner.count(), 0);
+    assert.match((await visitor.events()).find((text) => text.startsWith('requests ')), /^requests succeed again/);
+  },
+
+  async 'the page says that requests are slow, and drops a reason that is out of date'({ open }) {
+    const visitor = await open();
+    await pressForAll(visitor, '+3 s');
+    await visitor.page.locator('[data-test=slow], [data-test=banner]').waitFor();
+    assert.notEqual(await visitor.tab.status(), 'ok');
+    await visitor.press('all', 'Restore all');
+    await visitor.tab.shows('ok');
+
+    await pressForAll(visitor, '503');
+    const reason = visitor.page.locator('.notices', { hasText: 'responds with status 503' });
+    await reason.waitFor();
+    await pressForAll(visitor, 'Freeze');
+    await reason.waitFor({ state: 'detached' });
+  },
+
+  async 'an event that repeats becomes the newest'({ open }) {
+    const visitor = await open();
+    // With the date fixed, the two outages are within 10 s of each other on a slow machine too.
+    await visitor.page.clock.setFixedTime(Date.now());
+    await pressForAll(visitor, 'Kill');
+    await visitor.tab.shows('degraded');
+    await visitor.press('bff-1', 'Restore');
+    await visitor.tab.shows('ok');
+    await visitor.press('bff-1', 'Kill');
+    await visitor.tab.shows('degraded');
+    const events = await visitor.events();
+    assert.match(events.find((text) => text.startsWith(OUTAGE) || text.startsWith(RECOVERY)), new RegExp(`^${OUTAGE} × \\d`));
+    await eventually(async () => assert.match((await visitor.events()).find((text) => text.startsWith('requests ')), /^requests fail/));
+  },
+
+  async 'after All off, the page names no leader and no share, also after a reload'({ demo, open }) {
+    const visitor = await open();
+    await visitor.inUse();
+    await visitor.press('all', 'All off');
+    await showsNoOldFacts(visitor);
+    await visitor.reload();
+    await showsNoOldFacts(visitor);
+
+    await visitor.press('top', 'Restore all');
+    await eventually(async () => {
+      const { avg: leader, standby } = await demo.untilWhole();
+      await visitor.showsRoles({ leader, standby });
+    });
+    await visitor.tab.shows('ok');
+    assert.doesNotMatch(await visitor.page.getByRole('region', { name: 'Gateways' }).innerText(), /No agent|last weight/);
+  },
+
+  async 'a bad ?rate= is named, and replaced by the default'({ open }) {
+    for (const [rate, used] of [['abc', 20], ['-1', 20], ['Infinity', 20], ['1e-9', 20], ['0', 0], ['7', 7]]) {
+      const visitor = await open(`?rate=${rate}`);
+      assert.equal(await visitor.page.getByLabel('requests per second').inputValue(), String(used));
+      assert.equal((await visitor.events()).some((text) => text.startsWith('?rate= must be')), used === 20, rate);
+      await visitor.tab.close();
+    }
+  },
+};
