@@ -142,6 +142,11 @@ size_t glbp_event_why(const struct glbp_event *event, char *buf, size_t cap)
     return text.len;
 }
 
+static bool has_second_message(const struct glbp_event *event)
+{
+    return event->kind == GLBP_EV_AVG ? strcmp(event->node, event->other) == 0 : event->to == 0;
+}
+
 size_t glbp_event_text(const struct glbp_event *event, char *buf, size_t cap)
 {
     static const char *const texts[] = {GLBP_EVENTS(ROW_TEXT)};
@@ -155,6 +160,6 @@ size_t glbp_event_text(const struct glbp_event *event, char *buf, size_t cap)
         glbp_text_char(&text, ')');
     }
     glbp_text_init(&text, buf, cap);
-    put(&text, bar != NULL && event->to == 0 ? bar + 1 : texts[event->kind], event, why);
+    put(&text, bar != NULL && has_second_message(event) ? bar + 1 : texts[event->kind], event, why);
     return text.len;
 }

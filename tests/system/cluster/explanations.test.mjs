@@ -4,6 +4,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { doctorSays, lastLine, logs, sees, untilMatch } from '../../support/cluster/operator.mjs';
+import { sleep } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
 
 function reload(host) {
@@ -164,4 +165,28 @@ clusterTest('at level warning, each trouble still gets a line when it ends', { n
   await logs(host, /BADPACKET: cleared/);
   await logs(host, /gateway bff-2 stopped flapping: 3 outages/);
   await doctorSays(host, /^note: web: the gateway of bff-2 had 3 outages .* the last 00:16:\d\d ago/m);
+});
+
+clusterTest('a leader that wakes is not logged as its own successor', { n: 2, patch(config) {
+  config.log.format = 'json';
+} }, async (cluster) => {
+  const leader = cluster.avg();
+  const [standby] = cluster.others(leader);
+  const lastElection = (host) => lastLine(host, /"event":"avg"/);
+  leader.kill('SIGSTOP');
+  await untilMatch(() => lastElection(standby), new RegExp(`"AVG is ${standby.name}, previous leader: ${leader.name}"`));
+  leader.kill('SIGCONT');
+  await logs(leader, new RegExp(`"AVG is ${standby.name}, previous leader: ${leader.name}"`));
+
+  // Now no agent is left to take over.
+  await stop(leader, 'SIGTERM');
+  standby.kill('SIGSTOP');
+  await sleep(2 * cluster.hold);
+  standby.kill('SIGCONT');
+  await untilMatch(() => lastElection(standby), /the same as before/);
+  const { name } = standby;
+  assert.deepEqual({ ...JSON.parse(lastElection(standby)), time: '' }, {
+    time: '', severity: 6, mnemonic: 'AVG', group: 'web', id: 10, event: 'avg', node: name, other: name,
+    text: `AVG is ${name}, the same as before: this node was without a leader in between`,
+  });
 });
