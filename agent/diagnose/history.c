@@ -214,6 +214,7 @@ void glbp_history_probe(struct glbp_history *history, const char *node, uint32_t
         return;
 
     (void)snprintf(entry->probe.text, sizeof(entry->probe.text), "%s", text);
+    entry->probe.responded = status != 0;
     entry->probe.failed = status == 0 || status >= 500;
     entry->probe.fault = fault;
     entry->probe.at_ms = now_ms;

@@ -39,6 +39,7 @@ struct glbp_node_history {
     uint64_t idle_since_ms; /* since when the pool gives its gateway no weight; 0: it has weight */
     struct {
         char text[GLBP_PROBE_RESULT_SIZE]; /* the last result */
+        bool responded;                    /* with any HTTP status */
         bool failed;                       /* without a response, or with a server error */
         bool awaited;                      /* an outage was reported without its cause */
         enum glbp_check_fault fault;

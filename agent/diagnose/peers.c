@@ -9,16 +9,16 @@
 
 /* ---- hosts of transport.peers ---- */
 
-/* True if the status already shows the host as a member. A peer behind NAT responds from another
- * address than the configured one, but advertises that one. */
+/* True if the status already shows the host as a member, whose own conditions then report it. That
+ * includes a member that is known only from the state file or through other peers. A peer behind
+ * NAT responds from another address than the configured one, but advertises that one. */
 static bool is_member(const struct glbp_facts *facts, const struct glbp_missing_peer *peer)
 {
     for (size_t g = 0; g < facts->groups_n; g++) {
         const struct glbp_group_facts *group = &facts->groups[g];
         for (size_t i = 0; i < group->status.members_n; i++) {
             const struct glbp_member_view *member = &group->members[i];
-            if ((member->direct || peer->heard_ms != 0) &&
-                glbp_addr_eq(&member->report.addr, &peer->addr) &&
+            if (glbp_addr_eq(&member->report.addr, &peer->addr) &&
                 glbp_member_is_listed(group->table, member))
                 return true;
         }
@@ -143,12 +143,34 @@ static void check_one_way(const struct glbp_group_facts *group,
         glbp_conditions_add(list, GLBP_COND_SECOND_LEADER, finding);
 }
 
-static enum glbp_variant silence_variant(const struct glbp_group_facts *group, const char *node)
+/* For a node whose agent is silent and whose gateway is down. Its URL may respond all the same:
+ * with an error, or while rule G23 keeps the gateway out. */
+static enum glbp_variant host_variant(const struct glbp_group_facts *group,
+                                      const struct glbp_member_view *member, struct glbp_now now)
 {
-    bool forgettable = glbp_diagnose_may_forget(group, node);
+    const char *node = member->node;
+    const struct glbp_gateway *gateway = glbp_pool_find(group->table, node);
+    const struct glbp_node_history *entry = glbp_history_find(group->history, node);
+    bool held_out = (gateway->reported_flags & GLBP_PROBED_HOST_GONE) != 0;
+    if (group->status.state <= GLBP_LISTEN) /* it does not probe (rule G5), so it cannot tell */
+        return GLBP_VARIANT_HOST_DOWN;
+    uint64_t heard_ms = member->heard ? now.mono_ms - member->age_ms : 0;
+    if (entry != NULL && entry->probe.responded &&
+        entry->probe.at_ms > heard_ms + group->config->hello_ms)
+        return held_out && !entry->probe.failed ? GLBP_VARIANT_HOST_HELD_OUT
+                                                : GLBP_VARIANT_HOST_DOWN;
+    return glbp_diagnose_may_forget(group, node) ? GLBP_VARIANT_HOST_FORGETTABLE
+                                                 : GLBP_VARIANT_HOST_SILENT;
+}
+
+static enum glbp_variant silence_variant(const struct glbp_group_facts *group,
+                                         const struct glbp_member_view *member, struct glbp_now now)
+{
+    const char *node = member->node;
     if (glbp_diagnose_is_host_silent(group, node))
-        return forgettable ? GLBP_VARIANT_HOST_FORGETTABLE : GLBP_VARIANT_HOST_SILENT;
-    return forgettable ? GLBP_VARIANT_AGENT_FORGETTABLE : GLBP_VARIANT_NONE;
+        return host_variant(group, member, now);
+    return glbp_diagnose_may_forget(group, node) ? GLBP_VARIANT_AGENT_FORGETTABLE
+                                                 : GLBP_VARIANT_NONE;
 }
 
 static void check_members(const struct glbp_facts *facts, const struct glbp_group_facts *group,
@@ -180,12 +202,13 @@ static void check_members(const struct glbp_facts *facts, const struct glbp_grou
             continue;
         bool explained = full || glbp_diagnose_is_rejected(facts, &member->report.addr) ||
                          (deaf && !glbp_diagnose_is_host_silent(group, member->node));
-        glbp_conditions_add(list, GLBP_COND_AGENT_SILENT,
-                            (struct glbp_finding){.group = name,
-                                                  .node = member->node,
-                                                  .variant = silence_variant(group, member->node),
-                                                  .value = member->report.addr.port,
-                                                  .secondary = explained});
+        glbp_conditions_add(
+            list, GLBP_COND_AGENT_SILENT,
+            (struct glbp_finding){.group = name,
+                                  .node = member->node,
+                                  .variant = silence_variant(group, member, facts->now),
+                                  .value = member->report.addr.port,
+                                  .secondary = explained});
     }
 }
 

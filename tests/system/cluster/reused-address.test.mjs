@@ -1,6 +1,7 @@
 // Another machine that gets the address of a lost host receives no traffic (rule G23).
 import assert from 'node:assert/strict';
 import { HOLD_MS } from '../../support/cluster/config.mjs';
+import { doctorSays } from '../../support/cluster/operator.mjs';
 import { outOfPools, weighs } from '../../support/cluster/predicates.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { now } from '../../support/cluster/sh.mjs';
@@ -19,10 +20,15 @@ clusterTest('a machine with the address of a lost host stays out, also under a n
   cluster.net.isolate(lost.i);
   lost.crash();
   await staysOut(cluster, [leader, heir], lost, 'the power cut');
+  await doctorSays(leader, new RegExp(`${lost.name} does not respond at all`));
 
   await lost.startBff();
   cluster.net.uncut();
   await staysOut(cluster, [leader, heir], lost, 'the other machine stays out');
+  for (const host of [leader, heir]) {
+    const { input } = await doctorSays(host, new RegExp(`the agent of ${lost.name} is silent; its gateway's URL responds again.*start the agent there`));
+    assert.doesNotMatch(input, /does not respond at all/);
+  }
 
   leader.kill('SIGKILL');
   await until('the election', async () => (await heir.json('/pool')).avg === heir.name);
