@@ -152,13 +152,14 @@ static void admit_stream(struct glbp_http_exchange *exchange, struct glbp_http_r
 static enum glbp_exchange_step continue_stream(struct glbp_http_exchange *exchange)
 {
     struct glbp_http_stream *stream = &exchange->stream;
-    if (!may_wait(exchange)) {
+    bool goes_on = may_wait(exchange);
+    if (goes_on && glbp_stream_next(stream, glbp_clock_mono_ms(), &exchange->output))
+        return GLBP_EXCHANGE_SEND;
+    if (!goes_on || !stream->follows) {
         glbp_stream_end(stream, &exchange->output);
         exchange->streaming = false;
         return GLBP_EXCHANGE_SEND;
     }
-    if (glbp_stream_next(stream, glbp_clock_mono_ms(), &exchange->output))
-        return GLBP_EXCHANGE_SEND;
     exchange->watch = stream->cursor.watch;
     exchange->due_ms = stream->comment_ms;
     return GLBP_EXCHANGE_WAIT;

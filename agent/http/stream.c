@@ -54,8 +54,11 @@ void glbp_stream_start(struct glbp_http_stream *stream, struct glbp_feed *feed,
                        const struct glbp_feed_watch *watch, const struct glbp_http_request *request,
                        struct glbp_http_output *output)
 {
-    *stream = (struct glbp_http_stream){
-        .feed = feed, .comment_ms = request->mono_ms + COMMENT_MS, .chunked = !request->http10};
+    const char *follow = glbp_request_parameter(request, "follow");
+    *stream = (struct glbp_http_stream){.feed = feed,
+                                        .comment_ms = request->mono_ms + COMMENT_MS,
+                                        .chunked = !request->http10,
+                                        .follows = follow == NULL || strcmp(follow, "0") != 0};
     char id[LINE_SIZE];
     glbp_feed_cursor_init(feed, watch, last_event_id(request, feed, watch->seen, id),
                           &stream->cursor);

@@ -82,7 +82,8 @@ class Lanes {
     if (own && node === this.self && own.reason !== 'elected') return `took over from ${own.node}: ${own.cause}`
     // This agent stepped down. Its reason appears in the successor's lane, where "this node" would mean the successor.
     if (own && node !== this.self) return `took over from ${other}: ${own.cause.replace('this node', other)}`
-    if (!other || other === node) return 'elected'
+    if (!other) return 'elected'
+    if (other === node) return 'leads again'
     const trigger = this.nearest(change, (event) => event.node === other &&
       (/^(member_(lost|resigned|restarted)|oneway)$/.test(event.event) || event.to === 'draining'))
     return `took over from ${other}${trigger ? `: ${trigger.text}` : ''}`
@@ -112,6 +113,8 @@ class Lanes {
     if (MARKED_EVENTS.includes(event.event)) this.spans.push({ node, track: 'mark', kind: 'mark', from: at, to: at, cause: text })
     switch (event.event) {
       case 'avg':
+        // Only this agent was without a leader, for example while it was frozen.
+        if (event.other === node && this.open(node, 'role')?.kind === 'leader') return
         this.close(event.other, 'role', at, 'leader')
         return this.begin(node, 'role', 'leader', at, this.leaderCause(event))
       case 'state':

@@ -2,17 +2,16 @@
 //   LOST_S=3600   how long the leader stays away; the default removal timeout then applies
 //   SHOTS=DIR     saves a screenshot and the log of each incident
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { chromium } from 'playwright-core';
 import { writeKey } from '../../support/cluster/faults.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { doctorSays, lastLine, logs, sees, untilMatch } from '../../support/cluster/operator.mjs';
 import { converged } from '../../support/cluster/predicates.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
+import { statusPage } from './status-page.mjs';
 
 const LOST_MS = 1000 * Number(process.env.LOST_S ?? 0);
 const UTC = /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC/;
@@ -21,31 +20,6 @@ const OPTIONS = { n: 3, peers: [1, 2, 3].map(ip4), period: 500, timeout: 180000 
   Object.assign(config.groups[0].checks[0], { rise: 1, fall: 1, interval_ms: 100 });
   if (!LOST_MS) config.groups[0].timers = { timeout_ms: 4000 };
 } };
-
-/** Opens the host's status page in a Chromium that runs in the host's network namespace. */
-async function statusPage(t, host) {
-  const executablePath = join(host.dir, 'chromium');
-  writeFileSync(executablePath, `#!/bin/sh\nexec ${host.argv([process.env.CHROMIUM ?? 'chromium']).join(' ')} "$@"\n`, { mode: 0o755 });
-  const browser = await chromium.launch({ executablePath, args: ['--no-proxy-server'] });
-  t.after(() => browser.close());
-  const page = await browser.newPage({ timezoneId: 'Asia/Shanghai', viewport: { width: 1000, height: 800 } });
-  const errors = [];
-  page.on('pageerror', (error) => errors.push(error.message));
-  await page.goto('http://127.0.0.1:8081');
-  const bars = ({ name }, kind) => page.locator(`.lane[aria-label="${name}"] .${kind}`);
-  return {
-    page, bars,
-    shows: (selector, pattern) => untilMatch(() => page.locator(selector).innerText(), pattern),
-    /** Matches the descriptions of a lane's bars of one kind, one per line. */
-    draws: (node, kind, pattern) => untilMatch(() => bars(node, kind).evaluateAll((all) => all.map(({ title }) => `${title}\n`).join('')), pattern),
-    async review(name) {
-      assert.deepEqual(errors, []);
-      if (!process.env.SHOTS) return;
-      await page.screenshot({ path: join(process.env.SHOTS, `${name}.png`), fullPage: true });
-      writeFileSync(join(process.env.SHOTS, `${name}.log`), host.agentLog());
-    },
-  };
-}
 
 clusterTest('a gateway flaps 24 times', OPTIONS, async (cluster, t) => {
   const [witness, flapper] = cluster.others(cluster.avg());

@@ -87,6 +87,27 @@ static void publish_event(size_t index, enum glbp_event_kind kind, const char *n
     glbp_store_append(rig.store, index, glbp_feed_topic(kind), line);
 }
 
+START_TEST(a_stream_that_does_not_follow_ends_after_the_newest_event)
+{
+    start();
+    publish_event(0, GLBP_EV_MEMBER_JOINED, "bff-7");
+    publish_event(0, GLBP_EV_MEMBER_JOINED, "bff-8");
+    reader_open(&readers[0], rig.admin_port, "/events?last=9&follow=0", "");
+    ck_assert(reader_to_end(&readers[0]));
+    ck_assert_uint_eq(reader_count(&readers[0], "event: member"), 2);
+
+    char field[64];
+    snprintf(field, sizeof(field), "Last-Event-ID: %lu-2\r\n", (unsigned long)RIG_INCARNATION);
+    reader_open(&readers[1], rig.admin_port, "/events?last=9&follow=0", field);
+    ck_assert(reader_to_end(&readers[1]));
+    ck_assert_uint_eq(reader_count(&readers[1], "event: "), 1);
+    ck_assert_ptr_nonnull(strstr(readers[1].text, "bff-8"));
+    close(readers[0].fd);
+    close(readers[1].fd);
+    rig_stop(&rig);
+}
+END_TEST
+
 START_TEST(only_admin_streams_carry_events_other_than_pools)
 {
     start();
@@ -294,6 +315,7 @@ Suite *events_suite(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, stream_sends_current_pool_then_each_change);
     tcase_add_test(tcase, retry_is_jittered);
+    tcase_add_test(tcase, a_stream_that_does_not_follow_ends_after_the_newest_event);
     tcase_add_test(tcase, only_admin_streams_carry_events_other_than_pools);
     tcase_add_loop_test(tcase, other_origins_read_only_pools_despite_admin_on_public, 0,
                         sizeof(shared_address_streams) / sizeof(*shared_address_streams));
