@@ -61,7 +61,7 @@ describe('wrong CORS is a hint, not a mystery', () => {
     world.hosts.set('http://g3', forbidding)
     await world.pass(60_000)
     expect(world.warnings.filter((text) => text.includes('CORS'))).toEqual([])
-    expect(world.warnings).toContain('http://g3 fails its probes: its proxy responds, but the BFF behind it is probably down')
+    expect(world.warnings).toContain('http://g3 fails its probes: the browser hides its response, which is usually the error page of a proxy whose BFF is down')
   })
   it('costs nothing on a server, where there is no CORS', async () => {
     const world = new World()
