@@ -1,4 +1,4 @@
-// The renaming of cookies in docs/https.md and docs/sessions.md, in Chromium. Each rule has a control that leaves it out.
+// The renaming of cookies in docs/https.md and docs/client.md, in Chromium. Each rule has a control that leaves it out.
 // ../recipes/adoption.test.mjs has the renaming on real hosts.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -12,7 +12,7 @@ import { HOSTS, launchBrowser, Site } from './cookies/site.mjs';
 const OFF = { enabled: false, xsrfCookieName: 'shop.xsrf' };
 const ON = { ...OFF, enabled: true };
 const [STORE, LONG] = [LOGINS['a session store'], LOGINS['a login cookie of 1,200 characters']].map((login) => ({ login }));
-const TOKEN_FUNCTIONS = readPage('docs/sessions.md').code({ containing: 'deleteToken' });
+const TOKEN_FUNCTIONS = readPage('docs/client.md').code({ containing: 'deleteToken' });
 
 let browser;
 before(async () => { browser = await launchBrowser(); });

@@ -1,4 +1,4 @@
-// The promises of docs/sessions.md, and of "Where a page starts" in docs/client.md.
+// The promises of "Sessions that are not shared" and "Where a page starts" in docs/client.md.
 import { GATEWAY_FAULTS, NETWORK_FAULTS, PATH_FAULTS, RECOVERY_MS } from '../history.mjs'
 
 /** A fault or drain still counts for this long after its end, because the news takes a poll to arrive. */

@@ -39,7 +39,7 @@ export const tokenLogin = ({ isWrittenByApp }) => ({ name, cookie }) => (request
   next();
 };
 
-/** A login cookie that POST /api/auth/refresh renews. Its refresh cookie follows the table of docs/sessions.md, unless `keepsOldCookie` is set. */
+/** A login cookie that POST /api/auth/refresh renews. Its refresh cookie follows "Renamed cookies" in docs/client.md, unless `keepsOldCookie` is set. */
 export const refreshLogin = ({ keepsOldCookie } = {}) => (options) => {
   const isRenamed = Boolean(options.cookie.domain);
   const [name, cookie] = [isRenamed ? 'shop.refresh' : 'refresh', { ...options.cookie, ...REFRESH_PATH }];
