@@ -1,9 +1,11 @@
-// The bodies to which the options `timeout` and `tryTimeout` apply. Programs rely on these, whatever counts as an upload.
+// The bodies that make a request an upload, and those to which the options `timeout` and `tryTimeout` apply.
 import axios, { type AxiosAdapter } from 'axios'
 import { Readable } from 'node:stream'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { glbpAdapter } from '../src/axios/index.js'
 import { createGlbp, type GlbpInit } from '../src/index.js'
+import { sizeOf } from '../src/request/body.js'
+import { isUpload, type Captured } from '../src/request/capture.js'
 import { cluster, World } from './world.js'
 
 afterEach(() => {
@@ -13,6 +15,19 @@ afterEach(() => {
 
 const LIMIT = 65_536
 const paramsOf = (length: number) => new URLSearchParams({ a: 'x'.repeat(length - 'a='.length) })
+
+it.each<[string, boolean, BodyInit]>([
+  ['a text of 64 KiB', false, 'x'.repeat(LIMIT)],
+  ['a longer text', true, 'x'.repeat(LIMIT + 1)],
+  ['21,845 characters of three bytes', false, '字'.repeat(21_845)],
+  ['one more of those', true, '字'.repeat(21_846)],
+  ['64 KiB of binary data', false, new Uint8Array(LIMIT)],
+  ['a byte more', true, new Uint8Array(LIMIT + 1)],
+  ['an empty form', true, new FormData()],
+  ['a stream', true, new ReadableStream()],
+])('a request with %s is an upload: %s', (_, expected, body) => {
+  expect(isUpload({ init: { body }, bodyBytes: sizeOf(body) } as Captured)).toBe(expected)
+})
 
 describe.each(['timeout', 'tryTimeout'])('the option %s, at a handler that hangs,', (option) => {
   async function open() {
@@ -41,7 +56,7 @@ describe.each(['timeout', 'tryTimeout'])('the option %s, at a handler that hangs
     ['more bytes', 'waiting', { body: new Float64Array(LIMIT / 8 + 1) }],
     ['a form', 'waiting', { body: new FormData() }],
     ['a stream', 'waiting', { body: new Blob(['part']).stream(), duplex: 'half' }],
-    ['an object without a length', 'waiting', { body: new URL('http://example.com') }],
+    ['an object that is sent as a short text', 'ETIMEDOUT', { body: new URL('http://example.com') }],
   ])('leaves a POST of %s %s', async (_, expected, init) => {
     const { glbp, outcomeOf } = await open()
     expect(await outcomeOf(glbp.fetch('/api', { method: 'POST', ...(init as GlbpInit) }))).toBe(expected)

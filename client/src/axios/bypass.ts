@@ -14,8 +14,8 @@ interface Usage {
   count: number
   /** From this time on, a request causes the warning. */
   warnsAt: number
-  /** The origin may be a storage host, which is the right place for an upload. */
-  hasUpload: boolean
+  /** The origin may be a storage host, which is the right place for a file of any size. */
+  hasFile: boolean
 }
 
 /**
@@ -44,11 +44,11 @@ export class Bypass {
   sentDirectly(url: string, data: unknown): void {
     const origin = /^(https?:\/\/)(?:[^/\\?#]*@)?([^/\\?#]+)/.exec(url)?.slice(1).join('')
     if (this.#usesGateways || !origin) return
-    const usage = this.#origins.get(origin) ?? { count: 0, warnsAt: Infinity, hasUpload: false }
+    const usage = this.#origins.get(origin) ?? { count: 0, warnsAt: Infinity, hasFile: false }
     if (this.#origins.size < ORIGINS_MAX) this.#origins.set(origin, usage)
-    usage.hasUpload ||= typeof data === 'string' ? data.length > TEXT_MAX_LENGTH : Boolean(data)
+    usage.hasFile ||= typeof data === 'string' ? data.length > TEXT_MAX_LENGTH : Boolean(data)
     if (++usage.count === REQUESTS_BEFORE_WARNING) usage.warnsAt = this.#now() + GRACE_MS
-    if (usage.hasUpload || this.#now() < usage.warnsAt) return
+    if (usage.hasFile || this.#now() < usage.warnsAt) return
 
     const { gateways } = this.#glbp
     // Before the first pool, the URL of a gateway would look like a third party's.

@@ -49,13 +49,6 @@ export function sizeOf(body: unknown): number {
   return text.startsWith('[object ') ? Infinity : utf8Length(text)
 }
 
-/** The length of a body without encoding it: characters for text, and bytes for binary data. Infinity if it is unknown. */
-export function lengthOf(body: unknown): number {
-  if (typeName(body) === 'URLSearchParams') return String(body).length
-  const { length, byteLength, size } = Object(body) as Partial<Record<string, number>>
-  return size ?? byteLength ?? length ?? Infinity
-}
-
 /** Unlike a TextEncoder, this makes no copy. */
 function utf8Length(text: string): number {
   let bytes = text.length

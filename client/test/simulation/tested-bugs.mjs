@@ -34,7 +34,7 @@ export const TESTED_BUGS = {
   loneSession: { file: 'choice/sessions.ts', right: ' || isOtherLoneHost', wrong: '', tests: ['lone', 'never back'] },
   loneOwnHost: { file: 'choice/sessions.ts', right: ' && pool.avg !== id', wrong: '', tests: ['lone', 'another URL'] },
   loneBeforeCluster: { file: 'pool/accept.ts', right: ' && best.lone', wrong: '', tests: ['lone', "a cluster's newer pool"] },
-  timeoutInBytes: { file: 'request/capture.ts', right: 'lengthOf(body) <=', wrong: 'sizeOf(body) <=', tests: ['body-timeouts', 'Chinese'] },
+  timeoutInBytes: { file: 'request/capture.ts', right: 'body.length <=', wrong: 'sizeOf(body) <=', tests: ['body-timeouts', 'Chinese'] },
   overloadCopy: { file: 'choice/ranking.ts', right: '[...tried].some((member) => this.isOverloaded(member))', wrong: 'false', tests: ['overload', 'copies no'] },
   overloadHome: { file: 'choice/ranking.ts', right: 'this.overload.includes(first)', wrong: 'false', tests: ['overload', 'returns'] },
   overloadDrain: { file: 'gateways/member.ts', right: 'this.entry.latency === null', wrong: 'false', tests: ['overload', 'loses its latency'] },
