@@ -75,19 +75,28 @@ export class Choice {
     // A new visitor stays only for a login that may be in flight. Otherwise, later requests follow the retry.
     const provisional = session === undefined ? undefined : this.sessions.loginGateway
     const { gateway } = choose(provisional ? { provisional } : { proven, ranked: this.ranker.pick(tried) })
-    if (session !== undefined) this.sessions.followRetry(gateway)
+    if (session !== undefined) this.sessions.setProvisional(gateway)
     return gateway
   }
 
-  /** The gateway for a live connection, or for a session's request that leaves now. The session moves there. It ignores `tried`. */
+  /** The gateway for a request that leaves now. Its session moves there, and ignores `tried`. */
   pick(session?: string, tried?: ReadonlySet<Member>): Member | undefined {
     this.update(session)
     return this.#use(session, choose(session === undefined ? { ranked: this.ranker.pick(tried) } : this.#sessionFacts(session)).gateway)
   }
 
+  /** Like `pick`, for a link or a live connection. Those do not wait for a pool, so their gateway must not replace the stored one that the pool may list. */
+  forLink(session: string | undefined, tried?: ReadonlySet<Member>): Member | undefined {
+    if (session === undefined || !this.sessions.awaitsPool(session)) return this.pick(session, tried)
+    this.update(session)
+    const { gateway } = choose(this.#sessionFacts(session))
+    this.sessions.setProvisional(gateway)
+    return gateway
+  }
+
   /** The gateway for the app's `pick()`. It ignores readmission, which lasts only for seconds, because apps open their own sockets there. */
   forApp(session: string | undefined): Member | undefined {
-    return session === undefined ? choose(this.#appFacts(this.ranker.pick())).gateway : this.pick(session)
+    return session === undefined ? choose(this.#appFacts(this.ranker.pick())).gateway : this.forLink(session)
   }
 
   /** The page's gateway. Unlike `forApp`, this neither advances the round-robin nor starts a session. */
@@ -123,7 +132,7 @@ export class Choice {
     const isServed = (value: string): boolean =>
       registry.list.some((member) => !member.hasFailed && member.entry.labels?.[stayOn] === value && ranking.hasWeight(member))
     if (from !== undefined && isServed(from)) return
-    const to = this.pick(this.sessions.sessionOf())?.entry.labels?.[stayOn]
+    const to = this.forLink(this.sessions.sessionOf())?.entry.labels?.[stayOn]
     if (to === undefined || !isServed(to)) return
     this.ranker.setLabel(to)
     if (from !== undefined) this.#core.emit('moved', { from, to })

@@ -57,7 +57,7 @@ export class Sessions {
 
   /** Whether this is the browser's session, and no gateway can have its state yet. `tie` ends that. */
   isProvisional(session: string | undefined): boolean {
-    if (session !== BROWSER_SESSION || methodName(this.#core) === 'host-dependent' || this.#awaitsPool(session)) return false
+    if (session !== BROWSER_SESSION || methodName(this.#core) === 'host-dependent' || this.awaitsPool(session)) return false
     return this.#claims(session).every((member) => member.isSpare && !this.#canHold(member))
   }
 
@@ -91,8 +91,8 @@ export class Sessions {
     return this.#mayBeLoggingIn(this.#provisional) ? this.#provisional : undefined
   }
 
-  /** A new visitor's request is retried at this gateway. Later requests follow, since any of them may log in. */
-  followRetry(member: Member | undefined): void {
+  /** While no known gateway holds the browser's session, this one gets its later requests too, since any of them may log in. */
+  setProvisional(member: Member | undefined): void {
     this.#provisional = member
   }
 
@@ -101,12 +101,19 @@ export class Sessions {
     return !this.isProvisional(session) && this.peek(session) !== member
   }
 
+  /** Whether the stored gateway is unknown, and a current pool may list it. */
+  awaitsPool(session: string): boolean {
+    const { options, trust } = this.#core
+    const mayBeMissing = options.agents.length > 0 && trust.mayLackGateways
+    return mayBeMissing && this.#holders.storedUrls(session).length > 0 && !this.#holders.stored(session)
+  }
+
   /**
    * Whether only a current pool can tell if a session may stay where it is. An origin that the static list names needs none, so if its
    * BFF hangs, the requests that leave before the first pool wait until it is dead.
    */
   needsPool(session: string): boolean {
-    return this.#awaitsPool(session) || (!this.#core.trust.countsAsEvidence && this.holder(session)?.entry.weight === 0)
+    return this.awaitsPool(session) || (!this.#core.trust.countsAsEvidence && this.holder(session)?.entry.weight === 0)
   }
 
   /**
@@ -191,18 +198,11 @@ export class Sessions {
     return weight > 0 || ((!alive || isSpare) && env.now() - sessionsWaitSince < options.deadAfter)
   }
 
-  /** Whether the stored gateway is unknown, and a current pool may list it. */
-  #awaitsPool(session: string): boolean {
-    const { options, trust } = this.#core
-    const mayBeMissing = options.agents.length > 0 && trust.mayLackGateways
-    return mayBeMissing && this.#holders.storedUrls(session).length > 0 && !this.#holders.stored(session)
-  }
-
   #assign(session: string, member: Member): void {
     this.#holders.remember(session, member)
     const stored = this.#holders.stored(session)
     // Other tabs may still use the stored gateway.
-    const replacesStored = stored ? stored !== member && !this.#canHold(stored) && !this.#mayBeBack(stored) : !this.#awaitsPool(session)
+    const replacesStored = stored ? stored !== member && !this.#canHold(stored) && !this.#mayBeBack(stored) : !this.awaitsPool(session)
     if (replacesStored) this.#holders.store(session, member)
   }
 
