@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
+import ts from 'typescript'
 import { build, type Rollup } from 'vite'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 
@@ -41,17 +42,37 @@ describe('an app that Vite builds', () => {
 
   // The limits include Vite's helper for `import()`, which an app with lazy routes has anyway.
   it.each([
-    ['axios', AXIOS, 4600, ['glbp-axios', 'glbp-core']],
+    ['axios', AXIOS, 4800, ['glbp-axios', 'glbp-core']],
     ['the Vue plugin', VUE, 5500, ['glbp-core']],
-    ['both', AXIOS + VUE, 6200, ['glbp-axios', 'glbp-core']],
+    ['both', AXIOS + VUE, 6400, ['glbp-axios', 'glbp-core']],
   ])('with %s, loads little more before its first data', async (_, code, limit, files) => {
     const plain = await bundle(PLAIN)
     const { first, later, bytes } = await bundle(CLIENT + code)
     expect(bytes - plain.bytes).toBeLessThan(limit)
+    // Two copies of the code that intercepts vite:preloadError would let each other's events pass.
+    expect(first.flatMap((chunk) => chunk.code.match(/window\.dispatchEvent=/g) ?? [])).toHaveLength(1)
     // A second try could not renew a file that one of these imports.
     expect(later.map(({ name }) => name).sort()).toEqual(files)
     expect(first.map(({ fileName }) => fileName)).toEqual(expect.arrayContaining(later.flatMap(({ imports }) => imports)))
   })
+})
+
+it('an app that imports only the lazy entries has all types', () => {
+  const file = join(app, 'app.ts')
+  writeFileSync(file, `
+    import axios, { type AxiosError } from 'axios'
+    import { createGlbp, GlbpError, type Glbp, type GlbpOptions, type Status } from 'glbp-client/lazy'
+    import { glbpAdapter, type GlbpAdapterOptions } from 'glbp-client/lazy/axios'
+    import { createGlbpPlugin, useGLBP, type UseGlbp } from 'glbp-client/lazy/vue'
+    const glbp: Glbp = createGlbp({ gateways: ['/'] } satisfies GlbpOptions)
+    axios.create({ adapter: glbpAdapter(glbp, {} satisfies GlbpAdapterOptions) }).post('/', {}, { glbp: { retry: true } })
+      .catch((error: AxiosError) => error.outcomeUnknown ?? (error.cause instanceof GlbpError && error.cause.attempts))
+    createGlbpPlugin(glbp)
+    export const status: Status = (useGLBP() satisfies UseGlbp).status.value
+    // @ts-expect-error: the options are typed
+    createGlbp({ gateways: 1 })`)
+  const program = ts.createProgram([file], { module: ts.ModuleKind.NodeNext, strict: true, skipLibCheck: true, types: [] })
+  expect(ts.getPreEmitDiagnostics(program).map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, ' '))).toEqual([])
 })
 
 describe('on a server', () => {

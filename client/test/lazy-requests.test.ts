@@ -29,7 +29,7 @@ const WAYS: Record<string, (glbp: Glbp) => Send> = {
   axios(glbp) {
     const http = axios.create({ adapter: page.glbpAdapter(glbp, { adapter: transport(fetch) }) })
     return (url, { method = 'GET', body, signal, glbp: own, keepalive } = {}) =>
-      http({ url, method, data: body, glbp: own, ...(signal && { signal }), ...(keepalive && { fetchOptions: { keepalive } }) })
+      http.request<unknown, AxiosResponse, unknown>({ url, method, data: body, glbp: own, ...(signal && { signal }), ...(keepalive && { fetchOptions: { keepalive } }) })
         .then(({ status }) => status, (error: AxiosError) => error.response?.status ?? Promise.reject(error))
   },
 }
@@ -153,7 +153,7 @@ describe.each(Object.entries(WAYS))('%s', (way, sendWith) => {
       setTimeout(() => controller.abort(), 100)
       const { error, ms } = await page.settle(open()('/api', { ...POST, signal: controller.signal }))
       await page.world.pass(20_000)
-      expect([!!error, ms, page.world.calls.filter(({ method, init }) => method === 'POST' && !init.signal?.aborted)]).toEqual([true, 100, []])
+      expect([(error as Error).name, 'outcomeUnknown' in Object(error), ms, page.sent()]).toEqual([way === 'fetch' ? 'AbortError' : 'CanceledError', false, 100, []])
     })
 
     it.each(['served', 'missing', 'hanging'] as const)('keeps its order, URL and body while it waits for a file that is %s', async (state) => {
@@ -228,6 +228,14 @@ describe('only with axios', () => {
     expect(value!.config).toBe(seen[0])
     expect([value!.config.url, value!.config.headers.has('Cache-Control')]).toEqual(['items', false])
     expect(page.world.calls.findLast(({ path }) => path.startsWith('/api'))!.path).toBe('/api/items?page=2')
+  })
+
+  it.each(['get', 'post'])('a cancel token ends a %s at once', async (method) => {
+    page.files.state = 'hanging'
+    page.world.hosts.set(ORIGIN, 'stall')
+    const http = axios.create({ adapter: page.glbpAdapter(page.open(), { adapter: transport(fetch) }) })
+    const cancelToken = new axios.CancelToken((cancel) => setTimeout(cancel, 100, 'left the page'))
+    expect(await page.settle(http({ url: '/api', method, cancelToken }))).toMatchObject({ error: { name: 'CanceledError' }, ms: 100 })
   })
 
   it('a write that fails at the origin has outcomeUnknown', async () => {

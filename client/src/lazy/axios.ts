@@ -1,6 +1,7 @@
 // glbp-client/lazy/axios: the adapter for a client of glbp-client/lazy.
 import type { AxiosAdapter, AxiosResponse, InternalAxiosRequestConfig } from 'axios'
 import type { AdapterWithHandover } from '../axios/adapter.js'
+import { followCancel } from '../axios/cancel.js'
 import type { GlbpAdapterOptions } from '../axios/index.js'
 import { plainAdapter } from '../axios/plain.js'
 import { plainHeaders } from '../axios/request.js'
@@ -42,12 +43,14 @@ export function glbpAdapter(glbp: Glbp, { adapter }: GlbpAdapterOptions = {}): A
 
   return async (config) => {
     if (file.value && lazy.client) return withClient(config)
+    const cancellation = new AbortController()
+    followCancel(config, cancellation)
     return lazy.dispatch<AxiosResponse>({
       url: pin(config),
       method: config.method,
       glbp: config.glbp,
       body: config.data,
-      signal: config.signal as AbortSignal | undefined,
+      signal: cancellation.signal,
       keepalive: config.fetchOptions?.keepalive as boolean | undefined,
       timeout: config.timeout,
       sendPlain: () => plain(config),

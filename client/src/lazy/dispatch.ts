@@ -1,5 +1,6 @@
 // Where a request goes before the client has arrived. Nothing is retried here: the client adopts a read as its first attempt,
 // and every other request is sent exactly once, either through the client or without it.
+import { abortReason } from '../env.js'
 import type { Handover } from '../request/handover.js'
 import { isFreeRead } from '../start/conditions.js'
 import type { GlbpInit, GlbpOptions } from '../types.js'
@@ -48,14 +49,16 @@ export function createDispatch(options: GlbpOptions, loader: Loader, readsAtOrig
     const isSimple = typeof (body ?? '') === 'string' && !(glbp?.fetch ?? options.env?.fetch)
     if (!readsAtOrigin || !isOwn || !isSimple || !isFreeRead(request.method, glbp)) {
       await waitForClient()
+      if (signal?.aborted) throw abortReason(signal)
       return loader.hasArrived() ? handOver() : request.sendPlain()
     }
 
     const result = request.sendRead(controller.signal)
-    const status = result.then((response) => response.status, (error?: { response?: T }) => error?.response?.status)
-    loader.deferFor(status)
-    const needsClient = status.then((code) => {
-      if (signal?.aborted || (code && code < 500)) return false
+    // axios also rejects for a status such as 404. After a network error, version 0.27 has a response with status 0.
+    const hasFailed = result.then(({ status }) => status >= 500, (error?: { response?: T }) => !error?.response?.status || error.response.status >= 500)
+    loader.deferFor(hasFailed)
+    const needsClient = hasFailed.then((yes) => {
+      if (!yes || signal?.aborted) return false
       loader.retry()
       return waitForClient().then(loader.hasArrived)
     })

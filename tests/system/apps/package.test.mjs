@@ -26,7 +26,7 @@ const tool = (name) => join(PROJECT, 'node_modules/.bin', name);
 const installed = (project, path) => join(project, 'node_modules/glbp-client', path);
 
 test('the git URL and the tarball give the same package', async () => {
-  for (const path of ['dist', 'axios', 'node', 'vite', 'vue', 'virtual.d.ts'])
+  for (const path of ['dist', 'axios', 'lazy', 'node', 'vite', 'vue', 'virtual.d.ts'])
     assert.equal(await run(ROOT, 'diff', '-r', installed(PROJECT, path), installed(FROM_GIT, path)), '');
   const [tarball, git] = [PROJECT, FROM_GIT].map((project) => library(installed(project, 'package.json')));
   for (const field of ['name', 'version', 'engines', 'main', 'types', 'exports', 'dependencies', 'peerDependencies', 'peerDependenciesMeta'])
@@ -84,6 +84,12 @@ for (const [moduleResolution, module] of Object.entries({ node: 'commonjs', node
         import plugin from 'glbp-client/vite';
         import { useGLBP } from 'glbp-client/vue';
         import { gateways } from 'virtual:glbp';
+        import * as lazy from 'glbp-client/lazy';
+        import * as lazyAxios from 'glbp-client/lazy/axios';
+        import * as lazyVue from 'glbp-client/lazy/vue';
+        const later: lazy.Glbp = lazy.createGlbp({ gateways });
+        lazyVue.createGlbpPlugin(later);
+        axios.create({ adapter: lazyAxios.glbpAdapter(later) });
         plugin({ config: useGLBP().status.value });
         axios.create({ adapter: glbpAdapter(createGlbp({ gateways })) }).get('/', { glbp: { retry: true } });
         // @ts-expect-error: the options are typed
