@@ -112,9 +112,19 @@ describe.each(Object.entries(WAYS))('%s', (way, sendWith) => {
   })
 
   describe('a write', () => {
-    it('waits for the client, and so avoids an origin that is broken', async () => {
-      breakOrigin({ status: 500 })
-      expect([(await page.settle(open({ pool: pool() })('/api', POST))).value, page.sent(), page.files.tries]).toEqual([200, ['POST gateway'], [0]])
+    it.each<[string, GlbpOptions, number, string]>([
+      ['at the start, with a pool', { pool: pool() }, 0, 'POST gateway'],
+      ['at the start of a first visit', {}, 0, 'POST origin'],
+      ['before the client has arrived', {}, 200, 'POST gateway'],
+      ['just after the client has arrived', {}, 300 + DOWNLOAD_MS, 'POST gateway'],
+    ])('%s goes where the ordinary entry sends it', async (_, options, afterMs, expected) => {
+      const { createGlbp } = await import('../src/index.js')
+      const [send, ordinary] = [open(options), createGlbp(page.options({ ...options, storageKey: false }))]
+      ordinary.start()
+      onTestFinished(() => ordinary.stop())
+      await page.world.pass(afterMs)
+      await page.settle(Promise.all([send('/api', POST), ordinary.fetch('/api', POST)]))
+      expect(page.sent()).toEqual([expected, expected])
     })
 
     it.each([['missing', 12], ['hanging', 10_002]] as const)('uses the origin if the file is %s, and the next one does not wait', async (state, ms) => {
@@ -131,6 +141,15 @@ describe.each(Object.entries(WAYS))('%s', (way, sendWith) => {
         await page.settle(open()('/api', POST), 120_000)
         expect(page.sent()).toHaveLength(1)
       })
+    })
+
+    it('waits 1 s for agents that are silent, and the next one does not wait', async () => {
+      for (const agent of ['a1', 'a2', 'a3']) page.world.hosts.set(`http://${agent}`, 'stall')
+      const send = open()
+      await page.world.pass(200)
+      expect(await page.settle(send('/api', POST))).toEqual({ value: 200, ms: DOWNLOAD_MS + 1002 })
+      await page.world.pass(5000)
+      expect(await page.settle(send('/api', POST))).toEqual({ value: 200, ms: 2 })
     })
 
     it('that has left without a key is not repeated under the option idempotencyKey', async () => {

@@ -25,13 +25,14 @@ export interface LazyClient extends Glbp {
 export function createLazyClient(options: GlbpOptions): LazyClient {
   // By the time that the client arrives, the app may have replaced the global `fetch` with `glbp.fetch`.
   const originalFetch = globalThis.fetch
+  const createdAt = performance.now()
   const send = plainFetch(options.env?.fetch)
   const queued: ((client: Client) => void)[] = []
   let client: Client | undefined
   let starts = 0
 
   const file = download(() => import('./glbp-core.js'), ({ createClient }) => {
-    client = createClient(options, originalFetch)
+    client = createClient(options, originalFetch, performance.now() - createdAt)
     for (const call of queued) call(client)
     for (; starts; starts--) client.start()
     client.emit('update', undefined)

@@ -23,7 +23,7 @@ export interface Situation {
   keepalive: boolean
   /** It is a write, and an earlier one still waits. */
   isBehind: boolean
-  /** Its session's gateway would be chosen from an outdated pool or probe, and a new one has been requested. */
+  /** Its gateway would be chosen from a missing or outdated pool or probe, and a new one has been requested. */
   needsEvidence: boolean
   /** It cannot be retried, and nothing shows yet that its gateway works. */
   needsProbe: boolean
