@@ -23,7 +23,7 @@ async function call(method: string, url: string, headers: Record<string, string>
 `;
 
 const WITH_PLUGIN = `import { createApp } from 'vue'
-import { createGlbpPlugin, useGLBP } from 'glbp-client/vue'
+import { createGlbpPlugin, useGLBP } from 'glbp-client/lazy/vue'
 import { glbp } from './http'
 
 const { fetch } = createApp({}).use(createGlbpPlugin(glbp)).runWithContext(useGLBP)

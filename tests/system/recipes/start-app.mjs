@@ -21,6 +21,14 @@ const namesWith = (pageAddress) => [
   ...[1, 2, 3, 4].map((number) => `MAP bff-${number}.*example.com 10.0.0.${number}`),
 ];
 
+/** The sources of the entries that the example does not use. A name also matches the paths below it, so the longer ones come first. */
+const ENTRIES = {
+  'glbp-client/axios': resolve('client/src/axios/index.ts'),
+  'glbp-client/lazy/axios': resolve('client/src/lazy/axios.ts'),
+  'glbp-client/lazy/vue': resolve('client/src/lazy/vue.ts'),
+  'glbp-client/lazy': resolve('client/src/lazy/index.ts'),
+};
+
 /** The example's strict settings. As in its build, the client's sources stand for the package. */
 const TSCONFIG = JSON.stringify({
   extends: join(EXAMPLE, 'tsconfig.json'),
@@ -28,6 +36,7 @@ const TSCONFIG = JSON.stringify({
     paths: {
       'glbp-client': [resolve('client/src/index.ts')],
       'glbp-client/*': [resolve('client/src/*/index.ts')],
+      ...Object.fromEntries(Object.entries(ENTRIES).map(([name, path]) => [name, [path]])),
       axios: [resolve('client/node_modules/axios/index.d.ts')],
       vue: [join(EXAMPLE, 'node_modules/vue')],
     },
@@ -68,7 +77,7 @@ export class App {
     const files = { 'index.html': `<!doctype html><head>${head}</head>${BODY}`, 'src/test.ts': FOR_TESTS, 'tsconfig.json': TSCONFIG, ...sources };
     for (const [path, text] of Object.entries(files)) writeFileSync(join(this.#root, path), text);
     const vite = await import(createRequire(join(EXAMPLE, 'package.json')).resolve('vite'));
-    const alias = { 'glbp-client/axios': resolve('client/src/axios/index.ts'), axios: resolve('tests/node_modules/axios') };
+    const alias = { ...ENTRIES, axios: resolve('tests/node_modules/axios') };
     await vite.build({ root: this.#root, configFile: join(EXAMPLE, 'vite.config.ts'), resolve: { alias }, logLevel: 'error' });
   }
 
