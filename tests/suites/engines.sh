@@ -1,10 +1,10 @@
 # The client in Chromium, Firefox and WebKit, over HTTPS and HTTP/2.
 root=yes
-jobs=(chromium firefox webkit network slow-link csp)
-builds=(release)
+jobs=(chromium firefox webkit network slow-link csp page-load-chromium page-load-firefox)
+builds=(release client)
 ! wants slow-link || builds+=('release glbp-link')
 packages=(chromium dbus-x11 libnss3-tools fonts-dejavu-core iproute2 nftables openssl)
-! wants firefox || packages+=(firefox-esr)
+! wants firefox page-load-firefox || packages+=(firefox-esr)
 ! wants webkit || packages+=(webkit2gtk-driver xvfb)
 servers=(nginx)
 node_modules=(tests client)
@@ -22,6 +22,8 @@ run() {
         tests/support/browser/isolate node --test --test-reporter=tap tests/system/browser/slow-link.test.mjs
     elif [ "$1" = csp ]; then
         tests/support/browser/isolate node --test --test-reporter=tap tests/system/browser/csp.test.mjs
+    elif [[ $1 == page-load-* ]]; then
+        tests/support/browser/isolate env ENGINE="${1#page-load-}" node --test --test-reporter=tap tests/system/browser/page-load.test.mjs
     else
         tests/support/browser/isolate env ENGINE="$1" \
             node --test --test-concurrency=1 --test-reporter=tap tests/system/browser/{engines,platform,prefetch,enabled}.test.mjs

@@ -25,5 +25,11 @@ export const BFF_BY_HAND = byHand(BFF_WITH_INCLUDES.replace(/^.*server_name .*\n
 export const TRIAL_CLIENT = readPage('docs/https.md').code({ containing: '// src/http.ts' });
 export const LIVE_CLIENT = TRIAL_CLIENT.replace(/^ *enabled: .*\n/m, '');
 
+/**
+ * Makes that code import the client from its `lazy` or its `ordinary` entry.
+ * @type {(code: string, entry: string) => string}
+ */
+export const withEntry = (code, entry) => code.replaceAll(/(?<=from 'glbp-client)(\/lazy)?/g, entry === 'lazy' ? '/lazy' : '');
+
 /** The lines with `agents` and `gateways` for a web page on a CDN, and its hints. */
 export const [CDN_LISTS, CDN_HINTS] = variants.section('A web page on a CDN').codes();

@@ -3,6 +3,8 @@
 //   node journal-bff.mjs NAME ADDRESS PORT JOURNAL [PAGE]
 //
 //   /api/ANYTHING?wait=MS&block=MS&status=N   waits, or blocks the event loop, before it carries the request out
+//   /api/ANYTHING?linger=MS&pad=BYTES         waits after that; makes the response longer
+//   /api/cart?ANYTHING                        has the number of `writes` to this URL, and may be cached for ten minutes
 //   /api/login, /api/me                       a cookie session that only this process knows
 //   /api/private                              401 unless the request has some cookie or token
 //
@@ -47,16 +49,24 @@ async function handle(request, response) {
   await sleep(parameter('wait'));
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, parameter('block'));
   appendFileSync(journal, `${JSON.stringify({ node, method: request.method, url: request.url, body })}\n`);
+  if (parameter('linger')) await sleep(parameter('linger'));
   if (path === '/api/login') response.setHeader('Set-Cookie', `${cookie}; Path=/; Secure; HttpOnly`);
   if (path === '/api/me' && request.headers.cookie !== cookie) return 401;
   if (path === '/api/private' && !request.headers.cookie && !request.headers.authorization) return 401;
   return parameter('status') || 200;
 }
 
+const writesTo = (url) => readFileSync(journal, 'utf8').split('\n').filter(Boolean).map((line) => JSON.parse(line))
+  .filter((entry) => entry.url === url && entry.method !== 'GET').length;
+
 /** Without a length, nginx waits for the close, so a SIGSTOP between the write and the close would cut off a response that has begun. */
 function respond(request, response, status) {
-  const body = JSON.stringify({ node, protocol: request.headers['x-protocol'] });
-  response.writeHead(status, { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body), 'Cache-Control': 'no-store' }).end(body);
+  const { pathname, searchParams } = new URL(request.url, 'http://bff');
+  const isCart = pathname === '/api/cart';
+  const body = JSON.stringify({ node, protocol: request.headers['x-protocol'], writes: isCart ? writesTo(request.url) : undefined })
+    .padEnd(Number(searchParams.get('pad')));
+  const caching = isCart ? 'private, max-age=600' : 'no-store';
+  response.writeHead(status, { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body), 'Cache-Control': caching }).end(body);
 }
 
 /** Returns true if it has responded to a preflight. */
