@@ -13,8 +13,8 @@ const HEADLINES = [
   ['An election', 'until another host leads, median', 'keepalived'],
   ['Long round trips', '40 ms', 'glbp-client: slowest'],
   ['Long round trips', '40 ms', 'axios-retry: slowest'],
-  ['A first visit', 'glbpd, in the finished setup', 'first visit, cookie'],
-  ['A first visit', 'its own origin', 'first visit, cookie'],
+  ['A first visit', 'the HTTPS setup', 'first visit, cookie'],
+  ['A first visit', 'without glbpd', 'first visit, cookie'],
 ];
 
 /** The sections that have commands: [{ name, commands, text }]. The name is the section's anchor, and the text ends before any subsection. */

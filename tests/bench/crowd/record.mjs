@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { launchChromium } from '../../support/browser/engines.mjs';
 import { run, sleep } from '../../support/cluster/sh.mjs';
 import { withCrowdSite } from '../../support/experiments/crowd.mjs';
-import { buildApp, DEPLOYMENTS, pageDirectives } from '../visit/app.mjs';
+import { deploy, DEPLOYMENTS, pageDirectives } from '../visit/app.mjs';
 
 /** By then, nginx has closed the connections that only the page's start needed. */
 const SETTLE_MS = 80_000;
@@ -40,8 +40,7 @@ const countConnections = (link, site) => site.hosts.flatMap(({ address }) =>
 /** `code` runs in the app, which logs in with a cookie. */
 function recordPage(link, code) {
   return withCrowdSite({ editServer: withFullLog, pageDirectives }, async (site) => {
-    const { http, hints } = DEPLOYMENTS.client;
-    const url = await buildApp(site, { hints, http: (...args) => `${http(...args)}\n${code}` }, 'cookie');
+    const url = await deploy(site, { ...DEPLOYMENTS.lazy, edit: (http) => `${http}\n${code}` }, { script: 'main.js', login: 'cookie' });
     const tab = await launchChromium(link.prefix);
     try {
       await tab.goto(url);
