@@ -9,6 +9,10 @@ servers=(nginx)
 ! wants recipes go-live || servers+=(prometheus)
 node_modules=(tests client client/example tests/system/setup)
 
+prepare() {
+    ! wants start-rollback upgrade upgrade-balancer || build_last_release
+}
+
 run() {
     run_node_test "$1"
 }

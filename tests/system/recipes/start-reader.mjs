@@ -76,8 +76,8 @@ export class Reader {
   }
 }
 
-export function readerTest(title, hosts, follow) {
-  test(title, { timeout: 600_000 }, async (t) => {
+export function readerTest(title, hosts, follow, timeout = 600_000) {
+  test(title, { timeout }, async (t) => {
     const site = new Site();
     const reader = new Reader(site);
     t.after(async () => {

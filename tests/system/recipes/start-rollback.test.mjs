@@ -1,17 +1,16 @@
 // Rollbacks on the site of docs/https.md, while a customer keeps ordering: of a bad release of the BFF, and of the agents.
 import assert from 'node:assert/strict';
-import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
-import { buildRelease, lacks, RELEASES } from '../../support/releases.mjs';
+import { lacks, LAST_RELEASE } from '../../support/releases.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { replace } from './page.mjs';
+import { CURRENT, installLastRelease, LAST, replaceAgent } from './programs.mjs';
 import { openShop, readHttps, serveHttps } from './start-https.mjs';
 import { readerTest } from './start-reader.mjs';
 
 const https = readHttps();
 const DEPLOY = readPage('docs/deploys.md').intro.code({ language: 'sh', containing: 'drain all --wait' });
-const LAST_RELEASE = RELEASES.at(-1);
 const QUEUE_MS = 1000;
 
 /** A release that delays every response by the time in a file that all hosts share. No middleware reaches /health, so the server delays that. */
@@ -66,26 +65,20 @@ readerTest('the rollback of a release that slowed down and then hung finishes', 
 
 /** Restarts one agent after another with the programs of that folder. Resolves with the slots that all then serve. */
 async function replaceAgents(reader, folder) {
-  for (const host of reader.site.hosts) {
-    await host.root.run(`ln -sf ${folder}/glbpd ${folder}/glbpctl /usr/local/bin; systemctl restart glbpd`);
-    await reader.roles();
-    assert.ok((await host.root.run(`${folder}/glbpd --version`)).includes((await statusOf(host)).version));
-  }
+  for (const host of reader.site.hosts) await replaceAgent(reader, host, folder);
   return reader.site.each(async (host) => (await poolOf(host)).gateways.map(({ id, slot }) => [id, slot]));
 }
 
 async function upgradeAndRollBack(reader, site) {
-  const [current, last] = ['/run/tools/bin', '/run/tools/last'];
-  const built = dirname(await buildRelease(LAST_RELEASE));
-  await site.each(({ root }) => root.run(`install -D -t ${last} '${built}'/glbp{d,ctl}; ln -sf ${last}/* /usr/local/bin`));
+  await installLastRelease(site);
   assert.match(https.config, /"cluster": /, "the state file has a named cluster's tag");
   await serveHttps(reader, https, 'nginx');
-  const slots = await replaceAgents(reader, last);
+  const slots = await replaceAgents(reader, LAST);
   const customer = await openShop(reader, https);
 
   const { hosts, failed } = await customer.orderDuring(async () => {
-    assert.deepEqual(await replaceAgents(reader, current), slots);
-    assert.deepEqual(await replaceAgents(reader, last), slots);
+    assert.deepEqual(await replaceAgents(reader, CURRENT), slots);
+    assert.deepEqual(await replaceAgents(reader, LAST), slots);
   });
   assert.ok(hosts.size > 0);
   assert.deepEqual([failed, customer.app.failedAttempts], [[], 0]);

@@ -1,4 +1,4 @@
-// The step of CHANGELOG.md that removes share-cookies.mjs, for the logins that this file has kept alive. ../recipes/adoption-removal.test.mjs has real hosts.
+// The step of CHANGELOG.md that removes share-cookies.mjs, for the logins that this file has kept alive. ../recipes/upgrade.test.mjs has real hosts.
 import assert from 'node:assert/strict';
 import { mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
