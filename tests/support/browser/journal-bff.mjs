@@ -8,7 +8,7 @@
 //   /api/login, /api/me                       a cookie session that only this process knows
 //   /api/private                              401 unless the request has some cookie or token
 //
-// With PAGE, an origin, it sends CORS headers for that page, as the BFF of docs/start.md does.
+// With PAGE, an origin, it sends CORS headers for that page, as the BFF of docs/tutorial.md does.
 //
 // While the file JOURNAL-NAME exists, its database has a fault, and /health returns 503. API requests then wait if the file
 // holds "hangs", and otherwise get 503 too.
