@@ -2,6 +2,8 @@ import type { Env } from './types.js'
 
 /** Timers overflow above this delay, and then fire at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1
+/** The wall clock may gain this much by drift and rounding. */
+const SLEEP_MIN_MS = 1000
 
 /** A number from 1 - part to 1 + part times `ms`. */
 export function jitter(env: Env, ms: number, part: number): number {
@@ -31,6 +33,28 @@ export class Timer {
   /** Resolves after `ms`, or never if the timer is cleared first. */
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => this.set(ms, resolve))
+  }
+}
+
+/**
+ * Notices that the device has slept. `Env.now` may stand still meanwhile, so that old evidence looks fresh, and no event reports it.
+ * A wall clock that is set forward looks the same.
+ */
+export class SleepWatch {
+  /** When the latest sleep was noticed, by `Env.now`. Anything from before then may be of any age. */
+  endedAt = -Infinity
+  readonly #env: Env
+  #offsetMs = Infinity
+
+  constructor(env: Env) {
+    this.#env = env
+  }
+
+  look(): void {
+    const now = this.#env.now()
+    const offsetMs = this.#env.wall() - now
+    if (offsetMs - this.#offsetMs > SLEEP_MIN_MS) this.endedAt = now
+    this.#offsetMs = offsetMs
   }
 }
 
