@@ -11,9 +11,9 @@ export const DOWN: Partial<PoolGateway> = { state: 'down', alive: false, weight:
 export const LOST: Partial<PoolGateway> = { ...DOWN, agent_state: 'silent' }
 
 /** Resolves with the status. axios accepts every status here, as `fetch` does. */
-export async function request(glbp: Glbp, transport: Transport, { method = 'GET', headers = {}, body, glbp: own = {} }: GlbpInit = {}): Promise<number> {
-  if (transport === 'fetch') return (await glbp.fetch('/api', { method, headers, body: body ?? null, glbp: own })).status
-  const config = { method, headers, data: body, glbp: own, validateStatus: null } as AxiosRequestConfig
+export async function request(glbp: Glbp, transport: Transport, { method = 'GET', headers = {}, body, keepalive = false, glbp: own = {} }: GlbpInit = {}): Promise<number> {
+  if (transport === 'fetch') return (await glbp.fetch('/api', { method, headers, body: body ?? null, keepalive, glbp: own })).status
+  const config = { method, headers, data: body, glbp: own, ...(keepalive && { fetchOptions: { keepalive } }), validateStatus: null } as AxiosRequestConfig
   return (await axios('/api', { ...config, adapter: glbpAdapter(glbp) })).status
 }
 
