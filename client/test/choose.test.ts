@@ -13,7 +13,7 @@ function check(...[, facts, gateway, reason]: Row): void {
 }
 
 describe('the rules', () => {
-  const ORDER = ['named', 'session', 'provisional', 'proven', 'readmitted', 'replying', 'ranked'] as const
+  const ORDER = ['named', 'session', 'origin', 'provisional', 'proven', 'readmitted', 'replying', 'ranked'] as const
 
   it.each(ORDER.map((reason, index) => [reason, ORDER.slice(index)] as const))('let %s win over all later ones', (reason, present) => {
     const facts = Object.fromEntries(present.map((name) => [name, name === 'session' ? session : name]))
@@ -26,6 +26,14 @@ describe('the rules', () => {
     ["send a session's Request to the session while the page stays open", { named: 'named', session }, 'session', 'session'],
     ['give no other gateway to a session whose own is withheld', { session: { gateway: undefined }, ranked: 'ranked' }, undefined, 'session'],
   ])('%s', check)
+})
+
+describe("the page's origin", () => {
+  it.each([
+    ['read', 'origin'], ['keyed', 'ranked'], ['repeatable', 'ranked'], ['idempotent', 'ranked'], ['unsafe', 'ranked'], ['once', 'ranked'],
+  ] as const)('for the kind %s leads to %s', (kind, reason) => {
+    check('', { kind, isWrite: kind !== 'read', origin: 'origin', ranked: 'ranked' }, reason, reason)
+  })
 })
 
 describe('a readmitted gateway', () => {
@@ -50,6 +58,7 @@ describe('a suspicion', () => {
     ['lets a request through that can decide the trial', { ranked: 'a', suspects: suspects('a', 'b', true) }, 'a', 'recheck'],
     ['changes nothing if the route has failed everywhere', { ranked: 'a', suspects: suspects('a', undefined) }, 'a', 'ranked'],
     ['changes nothing if it is about another gateway', { ranked: 'a', suspects: suspects('c', 'b') }, 'a', 'ranked'],
+    ["about the page's gateway keeps no read from the origin", { ...READ, origin: 'c', ranked: 'a', suspects: suspects('a', 'b', true) }, 'c', 'origin'],
     ['moves no session', { session, suspects: suspects('session', 'b') }, 'session', 'session'],
     ['moves no Request that is tied to its URL', { named: 'a', suspects: suspects('a', 'b') }, 'a', 'named'],
   ])('%s', check)

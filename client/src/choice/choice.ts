@@ -23,6 +23,8 @@ export interface FirstAttempt {
   limitMs: number
   /** See `Facts.named`. */
   named: Member | undefined
+  /** See `Facts.origin`. */
+  origin: Member | undefined
 }
 
 /** Gathers the facts for `choose`, and records what it has decided. */
@@ -56,13 +58,13 @@ export class Choice {
   }
 
   /** Where a request's first attempt would go now. This neither begins nor moves a session. */
-  forRequest({ session, kind, isWrite, route, limitMs, named }: FirstAttempt): Decision<Member> {
+  forRequest({ session, kind, isWrite, route, limitMs, named, origin }: FirstAttempt): Decision<Member> {
     this.update(session)
     const facts: Facts<Member> = session === undefined
       ? { ranked: this.ranker.pick(), readmitted: this.readmission.choiceWithin(limitMs) }
       : this.#sessionFacts(session)
     const suspects = (facts.provisional ?? facts.ranked) && this.outliers.suspectsOf(route())
-    const decision = choose({ ...facts, kind, isWrite, named, isUnloading: isUnloading(this.#core.env), suspects })
+    const decision = choose({ ...facts, kind, isWrite, named, origin, isUnloading: isUnloading(this.#core.env), suspects })
     this.#use(session, facts.provisional)
     if (decision.reason === 'recheck' && decision.gateway) this.outliers.noteRecheck(decision.gateway)
     return decision

@@ -16,6 +16,8 @@ export interface Facts<Gateway> {
   isUnloading?: boolean
   /** A session that has begun. It has no gateway while that may be a withheld one. */
   session?: { gateway: Gateway | undefined } | undefined
+  /** For the first attempt of a read: the page's origin, until the page's gateway has responded. */
+  origin?: Gateway | undefined
   /** Where a new visitor's requests go until the session begins. Any of them may log in. */
   provisional?: Gateway | undefined
   /** For a retry: a gateway that is known to work, or is due for a try. */
@@ -32,7 +34,7 @@ export interface Facts<Gateway> {
   suspects?: ReadonlyMap<Gateway, Suspicion<Gateway>> | undefined
 }
 
-export type Reason = 'named' | 'session' | 'provisional' | 'proven' | 'readmitted' | 'replying' | 'ranked' | 'recheck' | 'diverted'
+export type Reason = 'named' | 'session' | 'origin' | 'provisional' | 'proven' | 'readmitted' | 'replying' | 'ranked' | 'recheck' | 'diverted'
 
 export interface Decision<Gateway> {
   /** Undefined if no gateway is known, or the session has none. */
@@ -42,11 +44,13 @@ export interface Decision<Gateway> {
 
 /** Chooses a gateway. An earlier rule wins over a later one. */
 export function choose<Gateway>(facts: Facts<Gateway>): Decision<Gateway> {
-  const { named, isUnloading, session, provisional, proven, readmitted, kind, isWrite, replying, ranked, suspects } = facts
+  const { named, isUnloading, session, origin, provisional, proven, readmitted, kind, isWrite, replying, ranked, suspects } = facts
   // Sending it elsewhere could lose it. A session's request takes that risk, unless the page is unloading already.
   if (named && (!session || isUnloading)) return { gateway: named, reason: 'named' }
   // No other gateway knows the user, so not even a suspicion moves a session.
   if (session) return { gateway: session.gateway, reason: 'session' }
+  // Its connection is open. No pool describes it, so it gets only what can be sent again.
+  if (origin && kind === 'read') return { gateway: origin, reason: 'origin' }
 
   /** Each of the following rules gives way to outlier detection, which compares a suspect with another gateway. */
   const unlessSuspected = (gateway: Gateway, reason: Reason): Decision<Gateway> => {

@@ -113,7 +113,9 @@ export class Sessions {
    * BFF hangs, the requests that leave before the first pool wait until it is dead.
    */
   needsPool(session: string): boolean {
-    return this.awaitsPool(session) || (!this.#core.trust.countsAsEvidence && this.holder(session)?.entry.weight === 0)
+    const holder = this.holder(session)
+    const isListedOrigin = holder?.sameOrigin && holder.isSpare && !holder.hasLeftPool
+    return this.awaitsPool(session) || (!this.#core.trust.countsAsEvidence && holder?.entry.weight === 0 && !isListedOrigin)
   }
 
   /**

@@ -1,5 +1,5 @@
-// When a page's first reads may use the connection to its origin. The lazy entry shares this folder's `conditions` and `cache`,
-// so both import only types.
+// When a page's first reads may use the connection to its origin. The lazy entry shares this file, so it imports only types.
+import type { Settings } from '../options.js'
 import type { Env, GlbpInit, GlbpOptions } from '../types.js'
 
 /** What these rules need of the environment. */
@@ -9,10 +9,10 @@ const WARM_KEY = 'glbp warm'
 /** nginx closes an idle connection after 75 s. */
 const WARM_MS = 60_000
 
-/** Whether the page's origin may serve any user, and a read that fails there can be retried. */
-export function allowsOrigin({ page }: StartEnv, { gateways, sharedSessions, prefer, stayOn, loadBalancing, tries }: Omit<GlbpOptions, 'probe'>): boolean {
+/** Whether the page's origin may serve any user, and a read that fails there can still try two gateways, of which one may be the same host. */
+export function allowsOrigin({ page }: StartEnv, { gateways, sharedSessions, prefer, stayOn, loadBalancing, tries }: GlbpOptions | Settings): boolean {
   const origin = page?.window?.location?.origin
-  if (!origin || !sharedSessions || prefer || stayOn || loadBalancing === 'host-dependent' || tries === 1) return false
+  if (!origin || !sharedSessions || prefer || stayOn || loadBalancing === 'host-dependent' || (tries ?? 3) < 3) return false
   return Array.isArray(gateways) && gateways.some((given) => {
     const { url, weight } = typeof given === 'string' ? { url: given, weight: 1 } : given
     return weight !== 0 && ['/', origin, `${origin}/`].includes(url)

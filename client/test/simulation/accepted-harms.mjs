@@ -1,4 +1,5 @@
 // What the client does worse than its last release, on purpose. A release empties this list. README.md has an example.
+import { isWarmStart } from './rules/start.mjs'
 
 /**
  * A user returns after ten minutes to an app without `gateways`, and the timeout has no room for the request to the agent.
@@ -27,6 +28,15 @@ export const ACCEPTED_HARMS = [
     reason: 'because the hung BFF could apply it after a newer one',
     page: 'docs/client.md',
     sentence: 'A PUT or DELETE waits in the same way',
+  },
+  {
+    harm: 'a request is first sent to a drained gateway',
+    when: ({ request: { attempts: [first] } }) => isWarmStart(first),
+    story: { seed: 1, setup: { origin: 'www', sharedSessions: true }, steps: ['open A', 'wait 3000', 'close A', 'drain g0', 'open A', 'get A cookies'] },
+    source: 'client/src/start/warm-start.ts',
+    reason: "these reads ignore weights and drains, as the page's HTML does",
+    page: 'docs/client.md',
+    sentence: 'These reads ignore weights and drains',
   },
   afterWaitForPool('a POST fails at a running gateway', 'post A'),
   afterWaitForPool('a write that can be retried fails at a running gateway', 'put A'),

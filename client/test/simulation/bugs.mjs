@@ -31,6 +31,8 @@ const BUGS = {
   connectionsStay: { file: 'live/connection.ts', right: 'REFUSAL_MS = 30_000', wrong: 'REFUSAL_MS = 0' },
   drainRemembered: { file: 'choice/ranking.ts', right: 'weight === 0 && !(', wrong: 'false && !(' },
   majority: { file: 'pool/follow.ts', right: '|| !pool.majority', wrong: '' },
+  originLeft: { file: 'start/warm-start.ts', right: 'this.#core.env.now() < this.#until && ', wrong: '' },
+  freshAfterWrite: { file: 'request/transmission.ts', right: "onRevalidated ? { cache: 'no-cache' } : {}", wrong: '{}' },
   recovery: { file: 'live/socket.ts', right: 'this.reconnect()', wrong: 'this.end()' },
   stop: { file: 'client.ts', right: 'this.prober.stop()', wrong: '' },
   expect: { file: 'choice/holders.ts', right: 'key === BROWSER_SESSION ? this.#item', wrong: 'false ? this.#item' },

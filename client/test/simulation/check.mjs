@@ -4,11 +4,12 @@ import * as live from './rules/live.mjs'
 import * as pool from './rules/pool.mjs'
 import * as requests from './rules/requests.mjs'
 import * as sessions from './rules/sessions.mjs'
+import { freshAfterWrite, originLeft } from './rules/start.mjs'
 import * as writes from './rules/writes.mjs'
 import { play } from './world.mjs'
 
 /** Each rule reads a history, and yields a sentence for each violation. */
-export const RULES = { ...requests, ...writes, ...sessions, ...pool, ...live, ...lifetime, expect: (history) => history.surprises }
+export const RULES = { ...requests, ...writes, ...sessions, ...pool, ...live, ...lifetime, originLeft, freshAfterWrite, expect: (history) => history.surprises }
 
 /** Returns the log, and the first violation of each rule: `{ rule, text }`. */
 export async function check(createGlbp, story) {

@@ -1,4 +1,5 @@
 // Stories for every combination of a few values. Some harms need one ratio of two times, which random stories hit too rarely.
+import { SITE } from './cluster.mjs'
 import { ROUND_TRIPS_MS, TIMEOUTS_MS } from './wide-stories.mjs'
 
 const HOSTS = ['g0', 'g1', 'g2']
@@ -37,6 +38,18 @@ const firstWrites = () => grid('order', {
 }, ({ roundTripMs, api, timeout }) => ({
   setup: { roundTripMs, ...timeLimit(api, timeout) },
   steps: [...LAST_VISIT, 'wait 600000', 'open A', 'post A', 'put A', 'post A key'],
+}))
+
+/** A page of the setup in docs/https.md starts while its origin's BFF has trouble. */
+const starts = () => grid('start', {
+  step: ['hang g0', 'refuse g0', 'drain g0', 'api-status g0 503', 'restore g0'],
+  awayMs: [120_000, 700_000],
+  roundTripMs: [40, 150],
+  api: ['fetch', 'axios'],
+  timeout: [undefined, 2000, 5000],
+}, ({ step, awayMs, roundTripMs, api, timeout }) => ({
+  setup: { origin: SITE, sharedSessions: true, proxy: true, roundTripMs, ...timeLimit(api, timeout) },
+  steps: [...LAST_VISIT, step, `wait ${awayMs}`, 'open A', 'get A cookies', 'post A cookies', 'wait 1000', 'get A cookies'],
 }))
 
 /** A gateway fails while it works on a request, and returns before or after each of the client's limits. */
@@ -94,7 +107,7 @@ const highLatencies = (sessions, hosts) => grid('latency', {
 }))
 
 export const gridStories = () => [
-  ...returnVisits(), ...firstWrites(), ...interruptions(), ...outages(),
+  ...returnVisits(), ...firstWrites(), ...starts(), ...interruptions(), ...outages(),
   // With shared sessions, a page can be at any gateway when the fault begins.
   ...highLatencies('shared', HOSTS), ...highLatencies('separate', ['g2']),
 ]

@@ -95,6 +95,18 @@ export const TESTED_BUGS = {
   quarantineSlowAgent: { file: 'pool/quarantine.ts', right: 'await lateResponses', wrong: '', tests: ['quarantine', 'takes 11000 ms'] },
   quarantineSpares: { file: 'gateways/registry.ts', right: '!this.isWithheld(member) && ', wrong: '', tests: ['quarantine', 'fall back'] },
   quarantineSession: { file: 'choice/sessions.ts', right: 'registry.isWithheld(holder)', wrong: 'false', tests: ['quarantine', 'to staging'] },
+  startWithKey: { file: 'start/conditions.ts', right: 'retry !== false && ', wrong: '', tests: ['warm-start', 'does not stand in'] },
+  startAfterTrouble: { file: 'start/warm-start.ts', right: 'origin?.passesProbes && !origin.suspected && origin.successRate === 1', wrong: 'origin', tests: ['warm-start', 'avoids the origin'] },
+  startAfter500: { file: 'request/transmission.ts', right: 'this.isStandIn && status === 500', wrong: 'false', tests: ['warm-start', 'is retried after'] },
+  startOnSameHost: { file: 'request/policy.ts', right: ' + Number(beganAtOrigin)', wrong: '', tests: ['warm-start', 'two gateways'] },
+  startDuringLogin: { file: 'start/warm-start.ts', right: ' || mayBeLoggingIn', wrong: '', tests: ['warm-start', 'may set a cookie'] },
+  startOfNextPage: { file: 'start/warm-start.ts', right: ' || isTabWarm(env)', wrong: '', tests: ['warm-start', 'next page'] },
+  cacheAfterWrite: { file: 'start/warm-start.ts', right: 'if (this.#isAllowed) noteWrite', wrong: 'if (false) noteWrite', tests: ['warm-start', 'cache'] },
+  cacheDuringWrite: { file: 'start/cache.ts', right: 'WRITE_MS = 75_000', wrong: 'WRITE_MS = 0', tests: ['warm-start', 'cache'] },
+  silentBeforePool: { file: 'gateways/monitor.ts', right: 'return isAlone ?', wrong: 'return false ?', tests: ['warm-start', 'hung origin'] },
+  writeWithOldPool: { file: 'request/routing.ts', right: ' || this.#awaitsOldPool(member)', wrong: '', tests: ['warm-start', 'old pool'] },
+  poolForOrigin: { file: 'choice/sessions.ts', right: ' && !isListedOrigin', wrong: '', tests: ['warm-start', 'for a pool'] },
+  repeatedCheck: { file: 'request/credentials.ts', right: 'this.#proven.has(member) || ', wrong: '', tests: ['warm-start', 'repeated check'] },
   stopUnstarted: { file: 'client.ts', right: 'this.#starts = Math.max(', wrong: 'if (!this.#starts) return; this.#starts = Math.max(', tests: ['stop', 'ends the probes'] },
 }
 

@@ -39,11 +39,18 @@ async function open(site, state, options, settings = {}) {
   if (state === 'on') await until('the pool arrives', () => tab.evaluate(() => window.app.glbp.pool?.version));
 }
 
+/** A page's first reads go to its origin. */
+const untilReadsReachHosts = (site) => until('reads go to a host', async () => {
+  await tab.evaluate(() => window.app.http.get('/api/me').then(() => true));
+  return site.hosts.includes(site.calls.splice(0).at(-1).origin);
+});
+
 /** Runs `useApp` in the page in each state, and compares what the app and the BFFs saw. `home` is the API's origin without the client. */
 async function compare(site, { home, options, settings }, useApp, ...args) {
   const seen = {};
   for (const state of ['absent', 'off', 'on']) {
     await open(site, state, options, settings);
+    if (state === 'on') await untilReadsReachHosts(site);
     const results = await tab.evaluate(useApp, ...args);
     const calls = site.calls.splice(0);
     seen[state] = { results, requests: calls.map(({ request }) => request), warnings: await tab.evaluate(() => window.warnings) };

@@ -2,6 +2,7 @@
 import { SPREAD_MS } from '../cluster.mjs'
 import { AGENT_FAULTS, GATEWAY_FAULTS, LIVE_FAULTS, NETWORK_FAULTS, PATH_FAULTS, RECOVERY_MS } from '../history.mjs'
 import { CALM_MS } from '../world.mjs'
+import { isWarmStart } from './start.mjs'
 
 /** `drain --wait` gives clients 1.25 × refresh_ms + 2 s, once all agents have the pool. */
 const DRAIN_WAIT_MS = SPREAD_MS + 8250
@@ -83,12 +84,12 @@ export function* connectionsLeave(history) {
 /**
  * A tab that has seen a drain sends no new request there, even if it is hidden and the request cannot wait.
  * Exception, from "Probe cost": a hidden tab has no regular probes, so it can still blame the others for a fault that has ended.
- * Another: no pool can drain the site's own name, so a session stays there.
+ * Another: no pool can drain the site's own name, so a session stays there, and a page's first reads go there.
  */
 export function* drainRemembered(history) {
   for (const { name, tab, from, attempts: [first] } of history.requests.filter(({ attempts }) => attempts.length)) {
     const { host, isAtSite } = first
-    if (isAtSite && !history.setup.sharedSessions) continue
+    if ((isAtSite && !history.setup.sharedSessions) || isWarmStart(first)) continue
     const knowsBetter = (time) => entryAt(tab, time, host)?.state === 'draining'
       && history.hosts.some((other) => other !== host && entryAt(tab, time, other)?.weight > 0)
     const mayBlameOthers = history.any([...GATEWAY_FAULTS, ...NETWORK_FAULTS, ...LIVE_FAULTS], history.lastAwake(tab, from) - CALM_MS, first.from)
