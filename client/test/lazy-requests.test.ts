@@ -71,12 +71,12 @@ describe.each(Object.entries(WAYS))('%s', (way, sendWith) => {
 
     it('counts its first attempt against `tries`', async () => {
       for (const host of [ORIGIN, 'http://g1', 'http://g2', 'http://g3']) page.world.hosts.set(host, ({ path }) => ({ status: path === '/api' ? 503 : 200 }))
-      expect([(await page.settle(open({ tries: 2 })('/api'))).value, page.sent().length]).toEqual([503, 2])
+      expect([(await page.settle(open({ tries: 3 })('/api'))).value, page.sent().length]).toEqual([503, 3])
     })
 
     it('counts its time limit from the call', async () => {
       page.world.hosts.set(ORIGIN, ({ path }) => (path === '/api' ? 'stall' : {}))
-      expect(await page.settle(open({ timeout: 4000 })('/api'))).toMatchObject({ error: { attempts: [{ url: `${ORIGIN}/api` }] }, ms: 4000 })
+      expect(await page.settle(open({ timeout: 6000 })('/api'))).toMatchObject({ error: { attempts: [{ url: `${ORIGIN}/api` }] }, ms: 6000 })
     })
 
     it.each([100, 2000])('can be aborted after %i ms', async (afterMs) => {
@@ -104,6 +104,7 @@ describe.each(Object.entries(WAYS))('%s', (way, sendWith) => {
 
     it.each<[GlbpOptions, GlbpInit]>([
       [{ sharedSessions: false }, {}], [{ prefer: { site: 'fra' } }, {}], [{ gateways: ['http://g1'] }, {}], [{}, { glbp: { key: 'a' } }],
+      [{ timeout: 2000 }, {}],
     ])('waits for the client with %j and %j', async (options, init) => {
       const result = page.settle(open(options)('/api', init))
       expect([(await result).value, page.files.tries]).toEqual([200, [0]])

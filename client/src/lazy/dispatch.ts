@@ -3,6 +3,7 @@
 import { abortReason } from '../env.js'
 import type { Handover } from '../request/handover.js'
 import { isFreeRead } from '../start/conditions.js'
+import { TIMEOUT_MIN_MS } from '../start/timeout.js'
 import type { GlbpInit, GlbpOptions } from '../types.js'
 import { isApiPath } from '../url.js'
 import type { Loader } from './loader.js'
@@ -40,14 +41,15 @@ export function createDispatch(options: GlbpOptions, loader: Loader, readsAtOrig
     const controller = new AbortController()
     const abort = (): void => controller.abort(signal?.reason)
     const aborted = new Promise((resolve) => (signal?.aborted ? resolve(abort()) : signal?.addEventListener('abort', () => resolve(abort()))))
+    const timeoutMs = [glbp?.timeout, request.timeout, options.timeout].find(Boolean) ?? Infinity
     // Leave half of a time limit for the request itself.
-    const giveUpAt = calledAt + ([glbp?.timeout, request.timeout, options.timeout].find(Boolean) ?? Infinity) / 2
+    const giveUpAt = calledAt + timeoutMs / 2
     const waitForClient = (): Promise<unknown> => Promise.race([loader.wait(giveUpAt - performance.now()), aborted])
     const handOver = (adopt?: Handover<T>['adopt']): Promise<T> => request.sendWithClient({ ageMs: performance.now() - calledAt, adopt })
 
     // A stream could not be sent again, and a `fetch` of the app's own may not lead to the origin.
     const isSimple = typeof (body ?? '') === 'string' && !(glbp?.fetch ?? options.env?.fetch)
-    if (!readsAtOrigin || !isOwn || !isSimple || !isFreeRead(request.method, glbp)) {
+    if (!readsAtOrigin || !isOwn || !isSimple || timeoutMs < TIMEOUT_MIN_MS || !isFreeRead(request.method, glbp)) {
       await waitForClient()
       if (signal?.aborted) throw abortReason(signal)
       return loader.hasArrived() ? handOver() : request.sendPlain()
