@@ -8,10 +8,10 @@ import { isSafe } from '../request/policy.js'
 import { Timer } from '../time.js'
 import { noteWrite, revalidation } from './cache.js'
 import { allowsOrigin, isFreeRead, isTabWarm, noteTabWarm } from './conditions.js'
+import { TIMEOUT_MIN_MS } from './timeout.js'
 
 /** The origin stands in for at most this long after the client's start. */
 const START_MS = 5000
-const TIMEOUT_MIN_MS = 5000
 
 /**
  * Lets the page's origin, whose connection is open, serve the first reads while the client connects to the page's gateway.
