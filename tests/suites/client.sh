@@ -7,7 +7,7 @@ packages=(openssl)
 ! wants compare comparison || packages+=(git)
 node_modules=(client)
 slow=(test/{chunks-slow-link,gaps,harmless,latency,lazy-package,live-duplicates,outliers,probes,slow-link,types}.test.ts
-    test/simulation/{lazy,simulation,warnings}.test.mjs)
+    test/simulation/{lazy,simulation,starts,warnings}.test.mjs)
 
 compare_with_last_release() {
     local name="no story is worse than in the last release" last
