@@ -35,8 +35,13 @@ export const outcomeHidden = harm('a write that was applied rejects without outc
 export const losesCookies = harm('a request is sent without its cookies', ({ wantsCookies, attempts }) =>
   wantsCookies && attempts.some(({ hasCookies }) => !hasCookies))
 
-export const ignoresDrain = harm('a request is first sent to a drained gateway', ({ attempts: [first] }, history) =>
+const goesToDrained = harm('a request is first sent to a drained gateway', ({ attempts: [first] }, history) =>
   !!first && history.any(['drain'], first.from, first.from, first.host))
+
+/** A request whose tab closed while it waited does not show where the other build would have sent it. */
+const wasLostWithTab = ({ attempts, to, tab }) => !attempts.length && to > tab.to
+
+export const ignoresDrain = (own, other) => !wasLostWithTab(other.request) && goesToDrained(own, other)
 
 export const overtakes = harm('a write leaves before an earlier one', (request, history) =>
   isWrite(request) && !request.keepalive && overtakenBy(request, history).length > 0)
