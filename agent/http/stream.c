@@ -84,6 +84,11 @@ bool glbp_stream_next(struct glbp_http_stream *stream, uint64_t mono_ms,
         output->body_len = item->len;
         output->owner = item;
         output->release = release_item;
+    } else if (!stream->follows && !stream->sent_last_id) {
+        /* Without a pool, a stream that cannot resume has no event whose ID would show that. */
+        snprintf(line, sizeof(line), "id: %" PRIu64 "-%" PRIu64 "\n\n", stream->feed->incarnation,
+                 stream->cursor.watch.seen);
+        stream->sent_last_id = true;
     } else if (mono_ms < stream->comment_ms) {
         return false;
     }

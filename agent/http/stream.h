@@ -10,6 +10,7 @@ struct glbp_http_stream {
     uint64_t comment_ms; /* when the next keep-alive comment is due */
     bool chunked;
     bool follows; /* false with ?follow=0: it ends instead of waiting for the next event */
+    bool sent_last_id;
 };
 
 /* Starts where the request asks, and appends the first line to the response header in `output`.

@@ -2,7 +2,7 @@
 //   SHOTS=DIR   saves screenshots
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { writeKey } from '../../support/cluster/faults.mjs';
@@ -76,6 +76,20 @@ clusterTest('the title and every scroll position show that the data is old', THR
   await shows('#log', /did not exit cleanly/);
   assert.equal(await page.locator('#log li', { hasText: /glbpd \S+ started/ }).count(), 1);
   assert.equal(await page.locator('#log li', { hasText: /stalled/ }).count(), 0);
+});
+
+clusterTest('the events follow a restart, also if the agent gets no pool', { n: 2, period: 500 }, async ({ hosts: [host], net }, t) => {
+  const { page, shows } = await onPhone(t, host);
+  await shows('#log', /member bff-2/);
+  await host.agent.end();
+  await rm(`${host.config.state_dir}/state`);
+  net.flush(host.i);
+  host.startAgent();
+  await shows('#groups', /^web: 0 of 0 /);
+  await until('the old events are gone', async () => await page.locator('#log li', { hasText: 'member bff-2' }).count() === 0);
+  host.ctl('drain', 'web');
+  await shows('#log', /drain/);
+  assert.equal(await page.locator('#log li', { hasText: /glbpd \S+ started/ }).count(), 1);
 });
 
 clusterTest('eight tabs of one agent all work', { n: 2, period: 500 }, async ({ hosts: [host, other] }, t) => {
