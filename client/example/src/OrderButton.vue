@@ -1,9 +1,10 @@
 <script setup lang="ts">
 // A button with the attribute `disabled` would lose the keyboard's focus.
+// An order can end before the second click of a double click, which would then kill the next gateway in use.
 defineProps<{ enabled: boolean }>()
 defineEmits<{ press: [] }>()
 </script>
 
 <template>
-  <button :aria-disabled="!enabled" @click="enabled && $emit('press')"><slot /></button>
+  <button :aria-disabled="!enabled" @click="enabled && $event.detail < 2 && $emit('press')"><slot /></button>
 </template>

@@ -95,7 +95,8 @@ export class Control {
 
   async #untilWhole(): Promise<void> {
     const end = performance.now() + RETURN_MS
-    while (!this.#isWhole()) {
+    // A hidden page sends no routine probes, so it would notice the return late or never. The server waits for the pool anyway.
+    while (!document.hidden && !this.#isWhole()) {
       if (performance.now() > end) throw new Error(`a gateway is still out of rotation after ${RETURN_MS / 1000} s`)
       await sleep(200)
     }

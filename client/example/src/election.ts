@@ -13,12 +13,12 @@ const RESPONSE_MS = 2000
  * seconds, and keeps the last one when all agents are gone.
  */
 export class Election {
-  /** Undefined while no agent serves a pool. */
+  /** Undefined while no agent has a leader. */
   readonly result = shallowRef<Record<Role, string>>()
-  /** The agents have been asked, and none serves a pool. */
+  /** The agents have been asked, and none responds. */
   readonly isSilent = ref(false)
   readonly #events: EventLog
-  /** The agent that responded last comes first. */
+  /** The agent that last named a leader comes first. */
   #agents: readonly string[]
   #lastLeader: string | undefined
 
@@ -34,10 +34,10 @@ export class Election {
   }
 
   async #update(): Promise<void> {
-    const pool = await this.#fetchPool()
-    if (!pool && !this.isSilent.value) this.#events.add('no agent responds, so no leader is known', 'bad')
+    const { pool, isSilent } = await this.#fetchPool()
+    if (isSilent && !this.isSilent.value) this.#events.add('no agent responds, so no leader is known', 'bad')
     if (pool) this.#report(pool)
-    this.isSilent.value = !pool
+    this.isSilent.value = isSilent
     this.result.value = pool && { leader: pool.avg, standby: pool.standby }
   }
 
@@ -50,15 +50,18 @@ export class Election {
     this.#lastLeader = leader
   }
 
-  async #fetchPool(): Promise<Pool | undefined> {
+  async #fetchPool(): Promise<{ pool?: Pool; isSilent: boolean }> {
+    let isSilent = true
     for (const agent of this.#agents) {
-      const pool = await fetch(agent, { cache: 'no-store', signal: AbortSignal.timeout(RESPONSE_MS) })
-        .then((response) => (response.ok ? (response.json() as Promise<Pool>) : undefined))
-        .catch(() => undefined)
+      const response = await fetch(agent, { cache: 'no-store', signal: AbortSignal.timeout(RESPONSE_MS) }).catch(() => undefined)
+      if (response) isSilent = false
+      // A stale pool names a leader that may be gone. A restarted agent first serves one from its state file.
+      if (!response?.ok || response.headers.has('GLBP-Stale')) continue
+      const pool = await (response.json() as Promise<Pool>).catch(() => undefined)
       if (!pool?.avg) continue
       this.#agents = [agent, ...this.#agents.filter((other) => other !== agent)]
-      return pool
+      return { pool, isSilent }
     }
-    return undefined
+    return { isSilent }
   }
 }

@@ -95,6 +95,40 @@ export const buttons = {
     });
   },
 
+  async 'a double click kills one gateway, even if the order ends between its clicks'({ open }) {
+    const visitor = await open();
+    const button = visitor.button('top', 'Kill the gateway in use');
+    await visitor.press('top', 'Kill the gateway in use');
+    await until('the next gateway is in use', () => button.isEnabled());
+    await button.hover();
+    await visitor.page.mouse.down({ clickCount: 2 });
+    await visitor.page.mouse.up({ clickCount: 2 });
+    assert.equal((await visitor.events()).filter((text) => text.startsWith('you ordered')).length, 1);
+    await visitor.press('top', 'Kill the gateway in use');
+    assert.equal((await visitor.events()).filter((text) => text.startsWith('you ordered')).length, 2);
+  },
+
+  async 'a rolling restart goes on while its tab is hidden'({ demo, open }) {
+    for (const rate of [0, 5]) {
+      const visitor = await open(`?rate=${rate}`);
+      await demo.untilWhole();
+      const before = pids(demo);
+      // The client has seen the first host go down when the tab is hidden, and the order for that host arrives after that.
+      await visitor.page.route('**/control', async (route) => {
+        if (route.request().postDataJSON()?.node === 'bff-1') {
+          demo.type('b 1');
+          await visitor.card('bff-1').getByText('down', { exact: true }).waitFor();
+          await visitor.hide();
+        }
+        await route.continue();
+      });
+      await visitor.press('all', 'Rolling restart');
+      assert.deepEqual(pids(demo).filter((pid) => before.includes(pid)), []);
+      assert.deepEqual((await visitor.tab.requests()).filter(({ error }) => error), []);
+      await visitor.tab.close();
+    }
+  },
+
   async 'the buttons follow faults from the terminal, and one press restores several'({ demo, open }) {
     const visitor = await open();
     await visitor.offers('all', ['Rolling restart', 'All off']);

@@ -115,6 +115,20 @@ export const statements = {
     assert.doesNotMatch(await visitor.page.getByRole('region', { name: 'Gateways' }).innerText(), /No agent|last weight/);
   },
 
+  async 'a host that returns alone does not make the page name a dead leader'({ demo, open }) {
+    const visitor = await open();
+    const { avg: leader, standby } = await demo.untilWhole();
+    const third = NODES.find((node) => ![leader, standby].includes(node));
+    await visitor.showsRoles({ leader, standby });
+    await visitor.press('all', 'All off');
+    await visitor.logs('no agent responds');
+    await visitor.press(third, 'Restore');
+    await visitor.logs(`the leader changed from ${leader} to ${third}`);
+    const events = await visitor.events();
+    const later = events.slice(0, events.findIndex((text) => text.startsWith('no agent responds')));
+    assert.deepEqual(later.filter((text) => / is the (leader|standby)/.test(text)), []);
+  },
+
   async 'a bad ?rate= is named, and replaced by the default'({ open }) {
     for (const [rate, used] of [['abc', 20], ['-1', 20], ['Infinity', 20], ['1e-9', 20], ['0', 0], ['7', 7]]) {
       const visitor = await open(`?rate=${rate}`);

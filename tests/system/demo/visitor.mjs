@@ -26,6 +26,14 @@ export class Visitor {
     await this.openFaults();
   }
 
+  /** As if the visitor had switched to another tab. */
+  hide() {
+    return this.page.evaluate(() => {
+      Object.defineProperties(document, { visibilityState: { value: 'hidden' }, hidden: { value: true } });
+      document.dispatchEvent(new Event('visibilitychange'));
+    });
+  }
+
   /** @param row a host, `all`, or `top` for the buttons above the chart. */
   #row(row) {
     return row === 'top' ? this.page.locator('.prompt') : this.page.getByRole('group', { name: row, exact: true });
