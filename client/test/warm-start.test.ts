@@ -129,7 +129,7 @@ describe('a read', () => {
     expect(await site.hostsOf(site.open(), { method: 'POST', body: '{}', glbp: { read: true } })).toEqual([ORIGIN])
   })
 
-  it.each<Handler>([{ status: 500 }, { status: 502 }, { status: 503 }, 'down'])('is retried after %j, and the next one avoids the origin', async (fault) => {
+  it.each<Handler>([{ status: 500 }, { status: 502 }, { status: 503 }, 'down'])('is retried after %j', async (fault) => {
     const site = await Site.visited()
     site.world.hosts.set(ORIGIN, (call) => (call.path === '/api' ? fault as never : {}))
     site.setGateways(({ path }) => (path === '/api' ? { status: 401 } : { ms: 1000 }))
@@ -137,6 +137,15 @@ describe('a read', () => {
     const response = glbp.fetch('/api')
     await site.world.pass(200)
     expect([(await response).status, site.world.count(ORIGIN, /api/)]).toEqual([401, 1])
+  })
+
+  it('avoids the origin after a failure there, although no gateway has responded yet', async () => {
+    const site = await Site.visited()
+    site.world.hosts.set(ORIGIN, ({ path }) => ({ status: path === '/api' ? 503 : 200 }))
+    site.setGateways({ ms: 500 })
+    const glbp = site.open()
+    void glbp.fetch('/api')
+    await site.world.pass(300)
     expect(await site.hostsOf(glbp)).toEqual([GATEWAY])
   })
 
