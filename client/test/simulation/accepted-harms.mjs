@@ -38,6 +38,16 @@ export const ACCEPTED_HARMS = [
     page: 'docs/client.md',
     sentence: 'These reads ignore weights and drains',
   },
+  {
+    // No pool lists the site's own name, so no agent confirms its hang.
+    harm: 'a write that can be retried fails at a gateway that was already down',
+    when: ({ request: { method, hasKey, attempts: [first] } }) => method === 'PUT' && !hasKey && first.isAtSite && first.gatewayState === 'hanging',
+    story: { seed: 262, setup: { origin: 'www' }, steps: ['open A', 'put A cookies', 'hang used', 'put A cookies'] },
+    source: 'client/src/request/policy.ts',
+    reason: 'because the hung BFF could apply it after a newer one',
+    page: 'docs/client.md',
+    sentence: 'A PUT or DELETE waits in the same way',
+  },
   afterWaitForPool('a POST fails at a running gateway', 'post A'),
   afterWaitForPool('a write that can be retried fails at a running gateway', 'put A'),
 ]
