@@ -115,7 +115,7 @@ describe.each(Object.entries(WAYS))('%s', (way, sendWith) => {
   describe('a write', () => {
     it.each<[string, GlbpOptions, number, string]>([
       ['at the start, with a pool', { pool: pool() }, 0, 'POST gateway'],
-      ['at the start of a first visit', {}, 0, 'POST origin'],
+      ['at the start of a first visit', {}, 0, 'POST gateway'],
       ['before the client has arrived', {}, 200, 'POST gateway'],
       ['just after the client has arrived', {}, 300 + DOWNLOAD_MS, 'POST gateway'],
     ])('%s goes where the ordinary entry sends it', async (_, options, afterMs, expected) => {
