@@ -33,6 +33,9 @@ async function killBff({ bff }) {
   await bff.exited;
 }
 
+const untilOutOfRotation = ({ site }) => until('every agent lists a gateway without weight',
+  async () => (await Promise.all(site.hosts.map((host) => host.pool()))).every((pool) => pool?.gateways.some(({ weight }) => weight === 0)));
+
 /** The control: the origin's fault fails the same app without glbpd, or lets it wait. */
 async function assertFailsWithoutClient(shop) {
   const app = await shop.build({ entry: 'none' });
@@ -82,6 +85,11 @@ for (const [state, { begin, end }] of Object.entries({
     const apps = await shop.buildAll(KINDS.toReversed());
     const stored = await visitOnce(shop, apps[0]);
     await begin(shop.origin);
+    if (state === 'hung') {
+      // Until the agents notice a hang, their pool lets a write go to that host without a probe. Reads must survive that time too.
+      for (const app of apps) assertServed(await shop.load(app, [shop.request('GET')]), app.name);
+      await untilOutOfRotation(shop);
+    }
     await eachLoad(shop, apps, stored, (...load) => shop.load(...load));
     await assertFailsWithoutClient(shop);
     if (end) await Promise.all([end(shop.origin), shop.site.untilHealthy()]);
@@ -110,8 +118,7 @@ siteTest("with the origin's BFF restarting, every page loads, and each write is 
 siteTest("with the origin's BFF drained, a returning user's first write avoids it", async (shop) => {
   const apps = await shop.buildAll(KINDS);
   await shop.origin.ctl('drain', 'all');
-  await until('every agent lists the drain', async () => (await Promise.all(shop.site.hosts.map((host) => host.pool())))
-    .every((pool) => pool?.gateways.some(({ weight }) => weight === 0)));
+  await untilOutOfRotation(shop);
   for (const app of apps) {
     const stored = await visitOnce(shop, app);
     const [read, write] = await shop.load(app, [shop.request('GET'), shop.request('POST')], stored);
