@@ -1,7 +1,7 @@
 import type { Env } from './types.js'
 
 /** Timers overflow above this delay, and then fire at once. */
-const TIMER_MAX_MS = 2 ** 31 - 1
+export const TIMER_MAX_MS = 2 ** 31 - 1
 /** The wall clock may gain this much by drift and rounding. */
 const SLEEP_MIN_MS = 1000
 

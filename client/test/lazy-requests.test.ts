@@ -1,9 +1,10 @@
 // @vitest-environment happy-dom
 // Requests of glbp-client/lazy before the client has arrived, with fetch and with axios.
-import axios, { AxiosError, type AxiosAdapter, type AxiosResponse } from 'axios'
+import axios from 'axios'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { Glbp, GlbpInit, GlbpOptions } from '../src/types.js'
+import type { GlbpInit, GlbpOptions } from '../src/types.js'
 import { DOWNLOAD_MS, lazyPage, ORIGIN, type LazyPage } from './support/lazy-page.js'
+import { transport, WAYS } from './support/lazy-ways.js'
 import { pool } from './world.js'
 
 let page: LazyPage
@@ -11,32 +12,10 @@ beforeEach(async () => {
   page = await lazyPage()
 })
 
-/** Stands for axios's XMLHttpRequest adapter. */
-const transport = (send: typeof fetch): AxiosAdapter => async (config) => {
-  const { method = 'get', data, signal, headers } = config
-  const init = { method: method.toUpperCase(), body: data as BodyInit, signal: signal as AbortSignal, headers: { ...headers } as HeadersInit }
-  const { status } = await send(axios.getUri(config), init).catch(() => {
-    throw signal?.aborted ? new axios.CanceledError() : new AxiosError('Network Error', 'ERR_NETWORK', config, {})
-  })
-  const response = { status, headers: {}, config, data: '' } as AxiosResponse
-  if (status >= 400) throw new AxiosError(`status ${status}`, 'ERR_BAD_RESPONSE', config, {}, response)
-  return response
-}
-
-type Send = (url: string, init?: GlbpInit) => Promise<number>
-const WAYS: Record<string, (glbp: Glbp) => Send> = {
-  fetch: (glbp) => async (url, init) => (await glbp.fetch(url, init)).status,
-  axios(glbp) {
-    const http = axios.create({ adapter: page.glbpAdapter(glbp, { adapter: transport(fetch) }) })
-    return (url, { method = 'GET', body, signal, glbp: own, keepalive } = {}) =>
-      http.request<unknown, AxiosResponse, unknown>({ url, method, data: body, glbp: own, ...(signal && { signal }), ...(keepalive && { fetchOptions: { keepalive } }) })
-        .then(({ status }) => status, (error: AxiosError) => error.response?.status ?? Promise.reject(error))
-  },
-}
 const POST = { method: 'POST', body: 'order' }
 
 describe.each(Object.entries(WAYS))('%s', (way, sendWith) => {
-  const open = (options?: GlbpOptions) => sendWith(page.open(options))
+  const open = (options?: GlbpOptions) => sendWith(page.open(options), page)
   const breakOrigin = (fault: Parameters<LazyPage['world']['inject']>[1]) => page.world.hosts.set(ORIGIN, fault)
 
   describe('a read', () => {

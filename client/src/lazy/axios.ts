@@ -53,8 +53,10 @@ export function glbpAdapter(glbp: Glbp, { adapter }: GlbpAdapterOptions = {}): A
       signal: cancellation.signal,
       keepalive: config.fetchOptions?.keepalive as boolean | undefined,
       timeout: config.timeout,
+      file,
       sendPlain: () => plain(config),
-      sendRead: (signal) => plain(config, { signal, headers: { 'Cache-Control': 'max-age=0', ...plainHeaders(config) } }),
+      sendAlone: ({ signal }, timeout, revalidates) =>
+        plain(config, { signal, timeout, headers: { ...(revalidates && { 'Cache-Control': 'max-age=0' }), ...plainHeaders(config) } }),
       sendWithClient: (handover) => withClient(config, handover),
     })
   }

@@ -6,7 +6,7 @@ import { allowsOrigin, isTabWarm, type StartEnv } from '../start/conditions.js'
 import type { Glbp, GlbpOptions } from '../types.js'
 import { createDispatch, type Dispatch } from './dispatch.js'
 import { download } from './download.js'
-import { fetchRequest } from './fetch.js'
+import { fetchEarly } from './fetch.js'
 import { createLoader, type Loader } from './loader.js'
 
 /** What the adapter for axios and the Vue plugin use beyond the public members. */
@@ -39,9 +39,10 @@ export function createLazyClient(options: GlbpOptions): LazyClient {
     return client
   })
   const env = { page: currentPage(), wall: Date.now, ...options.env } as StartEnv
-  const readsAtOrigin = allowsOrigin(env, options) && !isTabWarm(env)
+  const isOriginAllowed = allowsOrigin(env, options)
+  const readsAtOrigin = isOriginAllowed && !isTabWarm(env)
   const loader = createLoader(file, !readsAtOrigin)
-  const dispatch = createDispatch(options, loader, readsAtOrigin)
+  const dispatch = createDispatch(options, loader, isOriginAllowed, readsAtOrigin)
 
   const current = (): Glbp => client ?? initial
   const afterWait = (): Promise<Glbp> => (client ? Promise.resolve(client) : loader.wait().then(current))
@@ -49,9 +50,11 @@ export function createLazyClient(options: GlbpOptions): LazyClient {
 
   const fetch: Glbp['fetch'] = async (input, init) => {
     if (send.isEcho(init)) return send(input, init)
-    return client ? client.fetch(input, init) : dispatch(fetchRequest(input, init, send, fetch))
+    return client ? client.fetch(input, init) : fetchEarly(input, init, { options, dispatch, plain: send, viaClient: fetch })
   }
   const initial: Glbp = { ...plainClient(options, fetch), status: 'starting' }
+  // An app may show nothing while the status is `starting`, and it must work even if the client never comes.
+  const startEnded = loader.firstTry.then(() => Object.assign(initial, { status: 'ok' }))
 
   return {
     options,
@@ -85,6 +88,7 @@ export function createLazyClient(options: GlbpOptions): LazyClient {
     on(type, listener) {
       let off: (() => void) | undefined
       onArrival((arrived) => (off ??= arrived.on(type, listener)))
+      if (type === 'update') void startEnded.then(() => off ?? listener(undefined as never))
       return () => (off ??= () => undefined)()
     },
   }

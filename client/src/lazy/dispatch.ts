@@ -1,11 +1,14 @@
 // Where a request goes before the client has arrived. Nothing is retried here: the client adopts a read as its first attempt,
 // and every other request is sent exactly once, either through the client or without it.
 import { abortReason } from '../env.js'
+import { UPLOAD_BYTES } from '../request/body.js'
 import type { Handover } from '../request/handover.js'
 import { isFreeRead } from '../start/conditions.js'
 import { TIMEOUT_MIN_MS } from '../start/timeout.js'
+import { TIMER_MAX_MS } from '../time.js'
 import type { GlbpInit, GlbpOptions } from '../types.js'
 import { isApiPath } from '../url.js'
+import type { Download } from './download.js'
 import type { Loader } from './loader.js'
 import { resolved } from './url.js'
 
@@ -19,53 +22,79 @@ export interface EarlyRequest<T> {
   keepalive: boolean | undefined
   /** Its own time limit in ms. */
   timeout?: number | undefined
+  /** What it needs besides the client. */
+  file?: Download
   /** Sends it as a disabled client would. */
   sendPlain(): Promise<T>
-  /** The same for a read. It revalidates, because a write at a gateway does not clear the cache of the origin. */
-  sendRead(signal: AbortSignal): Promise<T>
+  /**
+   * Sends a request for the API without the client.
+   * @param limitMs its time limit, or 0.
+   * @param revalidates it must not come from the cache of the origin, which a write at a gateway does not clear.
+   */
+  sendAlone(attempt: AbortController, limitMs: number, revalidates: boolean): Promise<T>
   sendWithClient(handover: Handover<T>): Promise<T>
 }
 
 export type Dispatch = <T extends { status: number }>(request: EarlyRequest<T>) => Promise<T>
 
-/** @param readsAtOrigin the conditions hold under which reads start at the page's origin. */
-export function createDispatch(options: GlbpOptions, loader: Loader, readsAtOrigin: boolean): Dispatch {
+/** Whether the options name this URL as one of the API. */
+function isApi({ origin, pathname }: URL, { apiPaths, gateways }: GlbpOptions): boolean {
+  if (origin === location.origin) return isApiPath(pathname, apiPaths)
+  return !!gateways?.some((given) => resolved(typeof given === 'string' ? given : given.url)?.origin === origin)
+}
+
+/** Resolves when the page may be closing, after which it would never see the client. A worker cannot tell. */
+const closing = (): Promise<unknown> =>
+  new Promise((resolve) => (globalThis.document?.hidden === false ? document.addEventListener('visibilitychange', resolve, { once: true }) : resolve(true)))
+
+/**
+ * @param isOriginAllowed the page's origin serves the API, and knows every session.
+ * @param readsAtOrigin the conditions hold under which reads start there.
+ */
+export function createDispatch(options: GlbpOptions, loader: Loader, isOriginAllowed: boolean, readsAtOrigin: boolean): Dispatch {
   return async <T extends { status: number }>(request: EarlyRequest<T>) => {
-    const { glbp, signal, body } = request
+    const { method, glbp, signal, body, keepalive, file } = request
     const calledAt = performance.now()
     const url = resolved(request.url)
-    const isOwn = url && url.origin === location.origin
-    // The page may be closing, and then would never see the client.
-    if (request.keepalive || (isOwn && !isApiPath(url.pathname, options.apiPaths))) return request.sendPlain()
+    if (url && !isApi(url, options)) return request.sendPlain()
 
     const controller = new AbortController()
     const abort = (): void => controller.abort(signal?.reason)
     const aborted = new Promise((resolve) => (signal?.aborted ? resolve(abort()) : signal?.addEventListener('abort', () => resolve(abort()))))
-    const timeoutMs = [glbp?.timeout, request.timeout, options.timeout].find(Boolean) ?? Infinity
+    const ownTimeoutMs = [glbp?.timeout, request.timeout].find((ms) => ms! > 0)
+    const timeoutMs = ownTimeoutMs ?? options.timeout ?? Infinity
+    const ageMs = (): number => performance.now() - calledAt
     // Leave half of a time limit for the request itself.
-    const giveUpAt = calledAt + timeoutMs / 2
-    const waitForClient = (): Promise<unknown> => Promise.race([loader.wait(giveUpAt - performance.now()), aborted])
-    const handOver = (adopt?: Handover<T>['adopt']): Promise<T> => request.sendWithClient({ ageMs: performance.now() - calledAt, adopt })
+    const waitForClient = (...others: Promise<unknown>[]): Promise<unknown> =>
+      Promise.race([loader.wait(timeoutMs / 2 - ageMs()), loader.arrival(file), aborted, ...others])
+    const handOver = (adopt?: Handover<T>['adopt']): Promise<T> => request.sendWithClient({ ageMs: ageMs(), adopt })
 
-    // A stream could not be sent again, and a `fetch` of the app's own may not lead to the origin.
-    const isSimple = typeof (body ?? '') === 'string' && !(glbp?.fetch ?? options.env?.fetch)
-    if (!readsAtOrigin || !isOwn || !isSimple || timeoutMs < TIMEOUT_MIN_MS || !isFreeRead(request.method, glbp)) {
-      await waitForClient()
+    const isOwn = !!url && url.origin === location.origin
+    // Any other body may be an upload, or a stream that could not be sent again.
+    const isSmall = !body || (typeof body === 'string' && body.length <= UPLOAD_BYTES)
+    // A `fetch` of the app's own may not lead to the origin.
+    const isFirstAttempt = readsAtOrigin && isOwn && isSmall && !(glbp?.fetch ?? options.env?.fetch) && timeoutMs >= TIMEOUT_MIN_MS && isFreeRead(method, glbp)
+    if (keepalive ? !isOriginAllowed : !isFirstAttempt) {
+      await (keepalive ? waitForClient(closing()) : waitForClient())
       if (signal?.aborted) throw abortReason(signal)
-      return loader.hasArrived() ? handOver() : request.sendPlain()
+      if (loader.hasArrived(file)) return handOver()
     }
 
-    const result = request.sendRead(controller.signal)
+    // The option `timeout` does not apply to an upload.
+    const hasLimit = (ownTimeoutMs ?? isSmall) && timeoutMs <= TIMER_MAX_MS
+    const result = request.sendAlone(controller, hasLimit ? Math.ceil(Math.max(timeoutMs - ageMs(), timeoutMs / 2)) : 0, isOwn && isFreeRead(method))
     // axios also rejects for a status such as 404. After a network error, version 0.27 has a response with status 0.
     const hasFailed = result.then(({ status }) => status >= 500, (error?: { response?: T }) => !error?.response?.status || error.response.status >= 500)
-    loader.deferFor(hasFailed)
     const needsClient = hasFailed.then((yes) => {
       if (!yes || signal?.aborted) return false
       loader.retry()
-      return waitForClient().then(loader.hasArrived)
+      return waitForClient().then(() => loader.hasArrived(file))
     })
+    if (!isFirstAttempt) return result
+
+    loader.deferFor(hasFailed)
     // A read that is still in flight when the client arrives is handed over too, since its BFF may hang.
-    if (!(await Promise.race([needsClient, loader.arrival()]))) return result
+    if (!(await Promise.race([needsClient, loader.arrival(file)]))) return result
     return handOver((attempt) => {
       attempt.addEventListener('abort', abort)
       return result

@@ -13,8 +13,11 @@ const WAIT_MS = 10_000
 export interface Loader {
   /** Adds a file that is downloaded together with the others. */
   add(file: Download): void
-  hasArrived(this: void): boolean
-  arrival(): Promise<unknown>
+  /** Whether the client has arrived, and this file too. */
+  hasArrived(file?: Download): boolean
+  arrival(file?: Download): Promise<unknown>
+  /** Resolves when the first try has ended or is overdue. On a server, it never does. */
+  firstTry: Promise<unknown>
   /** Begins the download, unless it has begun. Resolves when the files have arrived, have failed or are overdue, and at the latest after `ms`. */
   wait(ms?: number): Promise<unknown>
   /** Tries again at once if the download has failed. */
@@ -39,13 +42,18 @@ export function createLoader(client: Download, isUrgent: boolean): Loader {
   /** All who wait share it, so that writes leave in the order of their calls. */
   let waiting: Promise<unknown> | undefined
   let hasEnded = false
+  let onFirstTry: (end: Promise<unknown>) => void
+  const firstTry = new Promise((resolve) => (onFirstTry = resolve))
   let reads = 0
   let quiet: ReturnType<typeof setTimeout> | undefined
 
   function newRound(): Promise<unknown> {
     waiting = undefined
     hasEnded = false
-    return (round = Promise.all(files.map((file) => file.start())).then(() => (hasEnded = true)))
+    round = Promise.all(files.map((file) => file.start())).then(() => (hasEnded = true))
+    // Some servers forbid a timer at module level.
+    if (globalThis.location) onFirstTry(atMost(WAIT_MS, round))
+    return round
   }
   const begin = (): Promise<unknown> => round ?? newRound()
   const beginIn = (ms: number): ReturnType<typeof setTimeout> => setTimeout(() => void begin(), ms)
@@ -65,8 +73,9 @@ export function createLoader(client: Download, isUrgent: boolean): Loader {
       files.push(file)
       if (round) void newRound()
     },
-    hasArrived: () => files.every(({ value }) => value),
-    arrival: () => Promise.all(files.map(({ arrival }) => arrival)),
+    hasArrived: (file = client) => !!(client.value && file.value),
+    arrival: (file = client) => Promise.all([client.arrival, file.arrival]),
+    firstTry,
     wait: (ms = WAIT_MS) => atMost(Math.min(ms, WAIT_MS), (waiting ??= atMost(WAIT_MS, begin()))),
     retry: () => void (hasEnded && newRound()),
     deferFor(read) {

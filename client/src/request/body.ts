@@ -1,5 +1,7 @@
 /** About how many bytes the boundary and the header add to each field of a form. */
 const FIELD_BYTES = 100
+/** A request with a larger body is an upload. */
+export const UPLOAD_BYTES = 65_536
 
 /** Unlike `instanceof`, this recognizes objects from other frames. */
 const typeName = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1)
