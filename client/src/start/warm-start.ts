@@ -63,9 +63,9 @@ export class WarmStart {
     return origin?.passesProbes && !origin.suspected && origin.successRate === 1 && origin.pausedUntil <= env.now() ? origin : undefined
   }
 
-  /** Whether this is the origin, while it gets reads that the pool would send elsewhere. */
+  /** Whether this is the origin, while it gets reads that the pool may send elsewhere. */
   isStandIn(member: Member): boolean {
-    return this.#core.env.now() < this.#until && member.isSpare && this.#isOrigin(member)
+    return this.#core.env.now() < this.#until && this.#isUnlistedOrigin(member)
   }
 
   /** Call it when a write is sent, and again when it has ended. */
@@ -75,8 +75,8 @@ export class WarmStart {
 
   /** As `revalidation` in cache.ts, for an attempt. An origin in the pool gets the writes too, which keeps its cache current. */
   revalidation(member: Member, url: string, { init: { method, cache = 'default' }, glbp }: Captured): ((status: number) => void) | undefined {
-    const { env, options, pool } = this.#core
-    const missesWrites = this.#isAllowed && this.#isOrigin(member) && (member.isSpare || (!pool && options.agents.length > 0))
+    const { env, options } = this.#core
+    const missesWrites = this.#isAllowed && this.#isUnlistedOrigin(member)
     if (!missesWrites || !isSafe(method) || cache !== 'default') return undefined
     return revalidation(env, options, (glbp.withQuery?.(url) ?? url).slice(member.url.length))
   }
@@ -92,8 +92,10 @@ export class WarmStart {
     if (usedAt > -Infinity) noteTabWarm(env, env.wall() - (env.now() - usedAt))
   }
 
-  #isOrigin({ url }: Member): boolean {
-    return url === pageOrigin(this.#core.env)
+  /** Whether this is the page's origin, and the pool omits it or has yet to arrive. */
+  #isUnlistedOrigin({ url, isSpare }: Member): boolean {
+    const { env, options, pool } = this.#core
+    return url === pageOrigin(env) && (isSpare || (!pool && options.agents.length > 0))
   }
 
   /** Connects to the page's gateway, and ends the warm start when that has responded. */

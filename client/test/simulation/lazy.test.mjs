@@ -54,8 +54,8 @@ describe.each([['fetch', {}], ['axios', { axios: {} }]])('with %s', { timeout: 0
     const requests = await loadPages(lazyClient(eager), setup, fault)
     expectWritesOnce(requests)
     expect(requests.some(({ from, tab, attempts: [first] }) => first.isAtSite && first.from === from && from === tab.from)).toBe(true)
-    // A broken release responds with 500. Until the first pool, nothing shows that it has been drained.
-    const isExcused = ({ status, from, tab }) => status === 500 && from - tab.from < FIRST_POOL_MS
+    // A broken release responds with 500. A stored pool does not show its drain, so the page's own gateway may be on that host too.
+    const isExcused = ({ status, from, tab, attempts }) => status === 500 && from - tab.from < FIRST_POOL_MS && !attempts.at(-1).isAtSite
     expect(names(failed(requests).filter((request) => !isWrite(request) && !isExcused(request)))).toEqual([])
     const lostWrites = (all) => failed(all).filter(isWrite).length
     if (lostWrites(requests)) expect(lostWrites(requests)).toBeLessThanOrEqual(lostWrites(await loadPages(eager, setup, fault)))

@@ -71,6 +71,16 @@ describe.each(Object.entries(APPS))('an app with %s', { timeout: 0 }, (_, app) =
     expect(atSite.filter(({ host }) => host !== 'g0').map(({ status }) => status)).toSatisfy((all) => all.length > 0 && all.every((status) => status === 200))
   })
 
+  it('retries a read on a first visit if the origin is drained and broken, once the pool has named another gateway', async () => {
+    const requests = await requestsOf(app, ['drain g0', 'api-status g0 500', 'wait 10000', 'open A', ...READ])
+    expect(requests.map(({ status, attempts }) => `${attempts[0].isAtSite} ${status}`)).toEqual(seeds('1-20').map(() => 'true 200'))
+  })
+
+  it("returns the 500 of a first visit's read after one retry if all gateways send it", async () => {
+    const requests = await requestsOf(app, ['api-status g0 500', 'api-status g1 500', 'api-status g2 500', 'open A', ...READ])
+    expect(requests.map(({ status, attempts }) => `${status} ${attempts.length}`)).toEqual(seeds('1-20').map(() => '500 2'))
+  })
+
   it("follows a drain after the page's first second", async () => {
     expect(shareOfG0(await requestsOf(app, [...VISITS['a return'], 'drain g0', 'wait 10000', 'open A', 'wait 1000', ...READ]))).toBe(0)
   })
