@@ -1,6 +1,6 @@
 /* The memory that connections hold while they wait: incomplete headers, pipelined requests, long
  * polls, request bodies and responses that were rendered for one client (see
- * docs/http.md#request-size).
+ * README.md, Memory).
  * Any thread. */
 #ifndef GLBP_HTTP_BUDGET_H
 #define GLBP_HTTP_BUDGET_H
