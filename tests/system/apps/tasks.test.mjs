@@ -33,10 +33,15 @@ const crashOnce = (path) => {
   });
 };
 
+/** The control: a scheduler between two heartbeats, which still takes its best gateway for alive. */
+const HAND_WRITTEN = `import axios from 'axios';
+  const gatewayPool = [1, 2, 3].map((k) => ({ url: location.origin.replace('www', 'bff-' + k), alive: true }));
+  export const before = axios.create();
+  before.interceptors.request.use((config) => Object.assign(config, { baseURL: gatewayPool.find(({ alive }) => alive).url }));`;
+
 test('scheduler: the hand-written one loses a request that its replacement completes', async (t) => {
-  // Without the scheduler's timer, the request falls between two heartbeats however slow the machine is.
-  const shop = await open(t, { script: `window.setInterval = () => {};
-    export const before = require('./before.js').http, after = require('./after.js').http;` });
+  const shop = await open(t, { script: `${HAND_WRITTEN}
+    export { http as after } from './after.js';` });
   const get = () => tab.evaluate(() => Promise.all([window.app.before, window.app.after]
     .map((http) => http.get('/api/whoami').then(({ status }) => status, ({ status }) => status))));
   assert.deepEqual(await get(), [200, 200]);
