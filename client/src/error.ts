@@ -13,9 +13,9 @@ export class GlbpError extends Error {
   /** The request is a write that a gateway may have applied. */
   readonly outcomeUnknown: boolean
 
-  /** Lets `instanceof` recognize the errors of another copy of this class. Each file of `glbp-client/lazy` has its own. */
+  /** Lets `instanceof` recognize the errors of another copy of this class. Each file of `glbp-client/lazy` has its own. Subclasses keep the usual test. */
   static override [Symbol.hasInstance](error: unknown): boolean {
-    return error instanceof Error && error.name === 'GlbpError'
+    return super[Symbol.hasInstance](error) || (this === GlbpError && error instanceof Error && error.name === 'GlbpError')
   }
 
   constructor(message: string, attempts: readonly Attempt[], details: { cause?: unknown; outcomeUnknown?: boolean } = {}) {
