@@ -81,6 +81,11 @@ describe.each(Object.entries(APPS))('an app with %s', { timeout: 0 }, (_, app) =
     expect(requests.map(({ status, attempts }) => `${status} ${attempts.length}`)).toEqual(seeds('1-20').map(() => '500 2'))
   })
 
+  it.each([['get', 404], ['post', 500]])("sends a first visit's %s only once if it gets %i", async (method, status) => {
+    const requests = await requestsOf(app, [...['g0', 'g1', 'g2'].map((host) => `api-status ${host} ${status}`), 'open A', `${method} A cookies`, 'await'])
+    expect(requests.map((request) => `${request.status} ${request.attempts.length}`)).toEqual(seeds('1-20').map(() => `${status} 1`))
+  })
+
   it("follows a drain after the page's first second", async () => {
     expect(shareOfG0(await requestsOf(app, [...VISITS['a return'], 'drain g0', 'wait 10000', 'open A', 'wait 1000', ...READ]))).toBe(0)
   })
