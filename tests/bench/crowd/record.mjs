@@ -21,25 +21,27 @@ const LOG_FORMAT = JSON.stringify({
   headers: Object.fromEntries(HEADERS.map((name) => [name, `$http_${name.replaceAll('-', '_')}`])),
 });
 
+/** The three hosts, and then the server of the site's own name. The replay sends that one's requests to a host too. */
+const serversOf = (site) => [...site.hosts, site];
 const logOf = (host) => join(host.dir, 'requests.log');
 const withFullLog = (server, host) => `
   log_format requests escape=json '${LOG_FORMAT}';
   access_log ${logOf(host)} requests;
   ${server.replaceAll('access_log off;', '')}`;
 
-/** The page's requests in the period from `startMs`, in order. The agents' checks have no Origin. */
-const readRequests = (site, startMs) => site.hosts
+/** The page's requests in the period from `startMs`, in order. Only a browser sends `Sec-Fetch-Site`. */
+const readRequests = (site, startMs) => serversOf(site)
   .flatMap((host, index) => readFileSync(logOf(host), 'utf8').trim().split('\n').map((line) => ({ ...JSON.parse(line), host: index })))
   .map((entry) => ({ ...entry, atMs: Math.round(entry.seconds * 1000 - startMs) }))
-  .filter(({ atMs, headers }) => headers.origin && atMs >= 0 && atMs < PERIOD_MS)
+  .filter(({ atMs, headers }) => headers['sec-fetch-site'] && atMs >= 0 && atMs < PERIOD_MS)
   .sort((a, b) => a.atMs - b.atMs);
 
-const countConnections = (link, site) => site.hosts.flatMap(({ address }) =>
+const countConnections = (link, site) => serversOf(site).flatMap(({ address }) =>
   run('env', [...link.prefix, 'ss', '-Htn', 'state', 'established', 'dst', address]).split('\n').filter(Boolean)).length;
 
 /** `code` runs in the app, which logs in with a cookie. */
 function recordPage(link, code) {
-  return withCrowdSite({ editServer: withFullLog, pageDirectives }, async (site) => {
+  return withCrowdSite({ editServer: withFullLog, editPageServer: withFullLog, pageDirectives }, async (site) => {
     const url = await deploy(site, { ...DEPLOYMENTS.lazy, edit: (http) => `${http}\n${code}` }, { script: 'main.js', login: 'cookie' });
     const tab = await launchChromium(link.prefix);
     try {
@@ -51,6 +53,8 @@ function recordPage(link, code) {
       }
       const requests = readRequests(site, Date.now() - PERIOD_MS);
       assert.deepEqual(requests.filter(({ status }) => status >= 400), []);
+      for (const path of ['/health', '/pool'])
+        assert.ok(requests.some(({ request }) => request.includes(path)), `the logs have no request for ${path}`);
       return { connectionsByAge, requests };
     } finally {
       await tab.close();

@@ -135,11 +135,13 @@ export class Host {
 }
 
 class Site {
-  constructor(tab, count, { likeStartPage = false, pageDirectives = () => '', HostClass = Host }) {
+  constructor(tab, count, { likeStartPage = false, pageDirectives = () => '', editPageServer = (server) => server, HostClass = Host }) {
     this.tab = tab;
     this.likeStartPage = likeStartPage;
     this.pageDirectives = pageDirectives;
+    this.editPageServer = editPageServer;
     this.id = ++sites;
+    this.address = `127.0.${this.id}.100`;
     this.dir = join(SITE_DIR, `site-${this.id}`);
     this.url = `https://www-${this.id}.shop.test`;
     this.journalFile = join(this.dir, 'journal');
@@ -148,7 +150,7 @@ class Site {
   }
 
   async start() {
-    this.nginx = startNginx(this.dir, serverBlock(`127.0.${this.id}.100`, this.pageDirectives(this)));
+    this.nginx = startNginx(this.dir, this.editPageServer(serverBlock(this.address, this.pageDirectives(this)), this));
     await Promise.all(this.hosts.map((host) => host.start()));
     await until('the page is served', () => responds(this.url));
     await this.untilHealthy();
@@ -213,6 +215,7 @@ class Site {
  *
  * - `likeStartPage`: nginx and the agents have the files of the HTTPS site in docs/https.md, and CORS is left to the BFF.
  * - `pageDirectives(site)`: returns more directives for the `server` block of the page.
+ * - `editPageServer(text, site)`: any other change to that block.
  * - `HostClass`: a subclass of `Host`, for other services on the hosts.
  */
 export async function withSite(tab, count, use, options = {}) {

@@ -93,7 +93,7 @@ export const hostClass = ({
  * - `route`: the source of a health route in Express, for a BFF that does not use glbp-client/node.
  * - `editBff(source, host)`: any other change to the BFF.
  * - `database`, `env`: source that defines `database.test()` and `database.store(id)`, and the BFF's variables.
- * - `pageDirectives`: as for `withSite`.
+ * - `pageDirectives`, `editPageServer`: as for `withSite`.
  */
-export const withCrowdSite = (options, use) =>
-  withSite(null, 3, use, { likeStartPage: true, pageDirectives: options.pageDirectives, HostClass: hostClass(options) });
+export const withCrowdSite = ({ pageDirectives, editPageServer, ...options }, use) =>
+  withSite(null, 3, use, { likeStartPage: true, pageDirectives, editPageServer, HostClass: hostClass(options) });
