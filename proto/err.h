@@ -23,7 +23,7 @@ enum glbp_error { GLBP_ERRORS(GLBP_ERROR_ENUM) };
  * none. */
 const char *glbp_strerror(int error);
 
-_Noreturn void glbp_assert_failed(const char *what, const char *file, int line);
+[[noreturn]] void glbp_assert_failed(const char *what, const char *file, int line);
 
 #define GLBP_ASSERT(what)                                                                          \
     do {                                                                                           \

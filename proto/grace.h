@@ -3,7 +3,6 @@
 #ifndef GLBP_GRACE_H
 #define GLBP_GRACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The short grace period, with the default check (rules V9 and E11). */

@@ -2,7 +2,6 @@
 #ifndef GLBP_BASE_DECIMAL_H
 #define GLBP_BASE_DECIMAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #include "agent/base/dumps.h"
 
 #include <fcntl.h>
-#include <stdbool.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>

@@ -2,7 +2,6 @@
 #ifndef GLBP_HTML_H
 #define GLBP_HTML_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

@@ -152,7 +152,7 @@ static int dump(uint16_t type, size_t header_size, mnl_cb_t callback, struct ifa
     struct mnl_socket *netlink = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
     if (netlink == NULL)
         return uv_translate_sys_error(errno);
-    _Alignas(struct nlmsghdr) char buffer[DUMP_SIZE];
+    alignas(struct nlmsghdr) char buffer[DUMP_SIZE];
     struct nlmsghdr *request = mnl_nlmsg_put_header(buffer);
     request->nlmsg_type = type;
     request->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;

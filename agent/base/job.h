@@ -6,8 +6,6 @@
 #ifndef GLBP_JOB_H
 #define GLBP_JOB_H
 
-#include <stdbool.h>
-
 #include "agent/base/queue.h"
 
 struct glbp_jobs;

@@ -2,7 +2,6 @@
 #include "agent/base/json.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,7 +3,6 @@
 #define GLBP_JSON_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

@@ -2,7 +2,6 @@
 #ifndef GLBP_BASE_LABELS_H
 #define GLBP_BASE_LABELS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* One label inside a list. It is not terminated. */

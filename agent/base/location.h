@@ -3,7 +3,6 @@
 #define GLBP_BASE_LOCATION_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 struct glbp_location {
     char path[PATH_MAX]; /* absolute */

@@ -2,7 +2,6 @@
 #ifndef GLBP_BASE_NAME_H
 #define GLBP_BASE_NAME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Converts a name to its stored form, lower case, in place. Returns `name`. */

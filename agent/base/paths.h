@@ -5,8 +5,6 @@
 #ifndef GLBP_PATHS_H
 #define GLBP_PATHS_H
 
-#include <stdbool.h>
-
 #define GLBP_CONFIG_PATH    "/etc/glbpd/gateway.json"
 #define GLBP_SYSTEM_STATE   "/var/lib/glbpd"
 #define GLBP_SYSTEM_RUN     "/run/glbpd"

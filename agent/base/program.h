@@ -10,7 +10,6 @@
 #define GLBP_PROGRAM_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

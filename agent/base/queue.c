@@ -1,7 +1,6 @@
 /* The queue is a linked list under a mutex, with a uv_async_t for wakeups. */
 #include "agent/base/queue.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define LATER_MAX 64

@@ -1,8 +1,6 @@
 /* Decodes and classifies UTF-8 characters. */
 #include "agent/base/utf8.h"
 
-#include <stdbool.h>
-
 /* RFC 3629: overlong forms, surrogates and values above U+10FFFF are invalid. */
 static size_t decode(const char *text, uint32_t *ret_code)
 {

@@ -6,7 +6,6 @@
 #define GLBP_WRITER_H
 
 #include <pthread.h>
-#include <stdbool.h>
 
 enum glbp_writer_state {
     GLBP_WRITER_NONE, /* not started, or exited */

@@ -6,7 +6,6 @@
 #ifndef GLBP_CHECK_HEAD_FALLBACK_H
 #define GLBP_CHECK_HEAD_FALLBACK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A zeroed struct sends HEAD. */

@@ -9,7 +9,6 @@
 #ifndef GLBP_LOAD_H
 #define GLBP_LOAD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A zeroed struct means that no load has been reported. */

@@ -60,7 +60,7 @@ static void add_addr(struct lookup_job *lookup, const struct sockaddr *sa)
 static bool dns_denies(const char *host)
 {
     unsigned char response[NS_PACKETSZ];
-    struct __res_state state = {0};
+    struct __res_state state = {};
     if (res_ninit(&state) != 0)
         return false;
     int len = res_nsearch(&state, host, ns_c_in, ns_t_a, response, sizeof(response));

@@ -8,7 +8,6 @@
 #ifndef GLBP_CHECK_TRUST_H
 #define GLBP_CHECK_TRUST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 

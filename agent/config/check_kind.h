@@ -2,8 +2,6 @@
 #ifndef GLBP_CONFIG_CHECK_KIND_H
 #define GLBP_CONFIG_CHECK_KIND_H
 
-#include <stdbool.h>
-
 enum glbp_check_kind { GLBP_CHECK_HTTP, GLBP_CHECK_TCP, GLBP_CHECK_FILE, GLBP_CHECK_EXEC };
 
 struct glbp_check_traits {

@@ -21,7 +21,7 @@ void glbp_texts_fini(struct glbp_texts *texts)
     for (size_t i = 0; i < texts->n; i++)
         free(texts->items[i]);
     free(texts->items);
-    *texts = (struct glbp_texts){0};
+    *texts = (struct glbp_texts){};
 }
 
 static void fini_check(struct glbp_check_draft *check)

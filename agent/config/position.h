@@ -5,7 +5,6 @@
 #ifndef GLBP_POSITION_H
 #define GLBP_POSITION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

@@ -5,7 +5,6 @@
 #ifndef GLBP_CONFIG_SETTINGS_H
 #define GLBP_CONFIG_SETTINGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

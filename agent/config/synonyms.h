@@ -2,7 +2,6 @@
 #ifndef GLBP_SYNONYMS_H
 #define GLBP_SYNONYMS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define GLBP_SYNONYM_PLACES_MAX 4

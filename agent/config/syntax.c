@@ -3,7 +3,6 @@
 #include "agent/config/syntax.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>

@@ -2,8 +2,6 @@
 #ifndef GLBP_CONTROL_REQUEST_H
 #define GLBP_CONTROL_REQUEST_H
 
-#include <stdbool.h>
-
 #include "agent/control/control.h"
 
 struct glbp_control_line {

@@ -2,8 +2,6 @@
 #ifndef GLBP_CTL_COMMANDS_H
 #define GLBP_CTL_COMMANDS_H
 
-#include <stdbool.h>
-
 #include "agent/cli/client.h"
 
 struct glbp_ctl_arguments {

@@ -3,7 +3,6 @@
 #define GLBP_CTL_ENTRIES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

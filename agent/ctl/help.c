@@ -1,7 +1,6 @@
 /* The texts of glbpctl's help. glbpctl(8) and the shell completions list the same commands. */
 #include "agent/ctl/help.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "agent/base/paths.h"

@@ -3,7 +3,6 @@
 #define GLBP_CTL_NOTIFY_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "agent/cli/client.h"
 

@@ -2,7 +2,6 @@
 #include "agent/ctl/systemctl.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -149,7 +149,7 @@ static void draw_rest(const struct glbp_show *show, const struct view *view)
 {
     static const char *const names[TROUBLES_N] = {
         [FAILED] = "failed", [AT_RISK] = "at risk", [IDLE] = "drained", [HEALTHY] = "healthy"};
-    size_t counts[TROUBLES_N] = {0}, rest = view->rows_n - view->rows_shown;
+    size_t counts[TROUBLES_N] = {}, rest = view->rows_n - view->rows_shown;
     if (rest == 0)
         return;
     for (size_t i = view->rows_shown; i < view->rows_n; i++)

@@ -3,7 +3,6 @@
 #define GLBP_CTL_TOP_STATUS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

@@ -115,7 +115,7 @@ void glbp_conditions_add(struct glbp_conditions *list, enum glbp_condition_code 
 void glbp_conditions_finish(struct glbp_conditions *list)
 {
     if (list->truncated)
-        glbp_condition_init(&list->items[list->n++], GLBP_COND_TRUNCATED, (struct glbp_finding){0});
+        glbp_condition_init(&list->items[list->n++], GLBP_COND_TRUNCATED, (struct glbp_finding){});
 }
 
 /* ---- text ---- */

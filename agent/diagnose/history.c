@@ -56,7 +56,7 @@ struct glbp_outages glbp_history_outages(const struct glbp_history *history, con
 {
     const struct glbp_node_history *entry =
         history != NULL ? glbp_history_find(history, node) : NULL;
-    return entry != NULL ? entry->outages : (struct glbp_outages){0};
+    return entry != NULL ? entry->outages : (struct glbp_outages){};
 }
 
 /* Returns whether flapping begins with this outage. */

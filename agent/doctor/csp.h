@@ -2,8 +2,6 @@
 #ifndef GLBP_DOCTOR_CSP_H
 #define GLBP_DOCTOR_CSP_H
 
-#include <stdbool.h>
-
 #include "agent/base/url.h"
 
 /*

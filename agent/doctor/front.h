@@ -3,7 +3,6 @@
 #define GLBP_DOCTOR_FRONT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Whether a program other than nginx is known to accept the connections of the group's users. */
 bool glbp_doctor_front_is_not_nginx(const json_t *group);

@@ -3,7 +3,6 @@
 #define GLBP_DOCTOR_GATEWAY_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Whether all checks of the group are up. With a small decrement, a gateway is healthy without
  * that. */

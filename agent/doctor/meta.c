@@ -3,7 +3,6 @@
 #include "agent/doctor/meta.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 

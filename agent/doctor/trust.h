@@ -3,7 +3,6 @@
 #define GLBP_DOCTOR_TRUST_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "agent/doctor/request.h"
 

@@ -6,7 +6,6 @@
 #define GLBP_HTTP_BUDGET_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A connection may always hold this much, so ordinary requests work when the budget is used up. */

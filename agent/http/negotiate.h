@@ -2,7 +2,6 @@
 #ifndef GLBP_NEGOTIATE_H
 #define GLBP_NEGOTIATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Whether an If-None-Match value is "*" or lists `etag`, which includes its quotes. The comparison

@@ -59,7 +59,7 @@ enum glbp_io glbp_socket_write(struct glbp_http_socket *socket, const char *byte
 
 bool glbp_socket_has_backlog(const struct glbp_http_socket *socket, uint64_t *ret_acked)
 {
-    struct tcp_info info = {0};
+    struct tcp_info info = {};
     socklen_t len = sizeof(info);
     (void)getsockopt(socket->fd, IPPROTO_TCP, TCP_INFO, &info, &len);
     *ret_acked = info.tcpi_bytes_acked;

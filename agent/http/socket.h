@@ -3,7 +3,6 @@
 #ifndef GLBP_HTTP_SOCKET_H
 #define GLBP_HTTP_SOCKET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

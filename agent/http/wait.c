@@ -49,7 +49,7 @@ static bool read_wait(const char *text, uint64_t *ret_ms)
 
 static bool read_stamp(const char *text, struct glbp_stamp *ret)
 {
-    struct glbp_stamp stamp = {0};
+    struct glbp_stamp stamp = {};
     const char *first = strchr(text, '.');
     const char *last = strrchr(text, '.');
     if (first == NULL || first == last)

@@ -2,7 +2,6 @@
 #ifndef GLBP_WAIT_H
 #define GLBP_WAIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "proto/types.h"

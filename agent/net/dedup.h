@@ -3,7 +3,6 @@
 #ifndef GLBP_NET_DEDUP_H
 #define GLBP_NET_DEDUP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -34,7 +34,7 @@ struct glbp_udp {
     struct mmsghdr msgs[GLBP_UDP_BATCH];
     struct iovec iovs[GLBP_UDP_BATCH];
     struct sockaddr_storage from[GLBP_UDP_BATCH];
-    _Alignas(struct cmsghdr) char control[GLBP_UDP_BATCH][CONTROL_SIZE];
+    alignas(struct cmsghdr) char control[GLBP_UDP_BATCH][CONTROL_SIZE];
     uint8_t bytes[GLBP_UDP_BATCH][GLBP_DATAGRAM_MAX + 1];
 };
 
@@ -264,7 +264,7 @@ int glbp_udp_send(struct glbp_udp *udp, const struct glbp_addr *source, const st
     union {
         struct cmsghdr header;
         char bytes[CONTROL_SIZE];
-    } control = {.bytes = {0}};
+    } control = {.bytes = {}};
     if (source != NULL) {
         struct in6_pktinfo info = {.ipi6_ifindex = 0};
         memcpy(&info.ipi6_addr, source->ip, sizeof(source->ip));

@@ -50,7 +50,7 @@ static bool scan(const struct glbp_watch *watch, const struct nlmsghdr *msg, siz
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
     struct glbp_watch *watch = poll->data;
-    _Alignas(struct nlmsghdr) char buf[16384];
+    alignas(struct nlmsghdr) char buf[16384];
     bool lost = false;
     (void)events;
     for (int i = 0; i < READS_MAX; i++) {

@@ -2,7 +2,6 @@
 #ifndef GLBP_NET_WATCH_H
 #define GLBP_NET_WATCH_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 /* Called after a change. `lost` is true if the watched interface went down, disappeared or lost an

@@ -8,7 +8,6 @@
 #define GLBP_SNAPSHOT_ON_DEMAND_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct glbp_on_demand {

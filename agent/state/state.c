@@ -303,7 +303,7 @@ uint64_t glbp_state_term(const struct glbp_state_store *store, uint32_t group_id
 struct glbp_commands glbp_state_commands(const struct glbp_state_store *store, uint32_t group_id)
 {
     const struct glbp_state_record *record = glbp_state_record_find(&store->loaded, group_id);
-    const struct glbp_commands none = {0};
+    const struct glbp_commands none = {};
     return record == NULL ? none : record->commands;
 }
 
@@ -397,7 +397,7 @@ void glbp_state_put(struct glbp_state_store *store, uint32_t group_id,
 void glbp_state_status(struct glbp_state_store *store, struct glbp_state_status *ret)
 {
     if (store->dir == NULL) {
-        *ret = (struct glbp_state_status){0};
+        *ret = (struct glbp_state_status){};
         return;
     }
     pthread_mutex_lock(&store->writer.lock);

@@ -63,7 +63,7 @@ void glbp_state_content_fini(struct glbp_state_content *content)
     for (size_t i = 0; i < content->records_n; i++)
         free(content->records[i].table);
     free(content->records);
-    *content = (struct glbp_state_content){0};
+    *content = (struct glbp_state_content){};
 }
 
 /* ---- bytes ---- */

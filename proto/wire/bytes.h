@@ -2,7 +2,6 @@
 #ifndef GLBP_BYTES_H
 #define GLBP_BYTES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,7 @@
 static const uint8_t MAGIC[4] = {'G', 'L', 'B', '2'};
 #define KEY_ID_AT 4
 
-_Static_assert(GLBP_MAC_AT + GLBP_MAC_LEN == GLBP_HEADER_LEN, "the MAC ends the header");
+static_assert(GLBP_MAC_AT + GLBP_MAC_LEN == GLBP_HEADER_LEN, "the MAC ends the header");
 
 int glbp_envelope_seal(const struct glbp_keychain *chain, uint32_t id, uint8_t *datagram,
                        size_t payload_len)

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-_Static_assert(sizeof((struct glbp_head *)0)->group_name == GLBP_NODE_SIZE,
-               "names of groups and nodes are read alike");
+static_assert(sizeof((struct glbp_head *)0)->group_name == GLBP_NODE_SIZE,
+              "names of groups and nodes are read alike");
 
 /* `ret` has room, because the caller passed its capacity to glbp_mp_str(). */
 static void copy(char *ret, const char *str, size_t len)

@@ -2,7 +2,6 @@
 #ifndef GLBP_REPLAY_H
 #define GLBP_REPLAY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct glbp_window {

@@ -9,7 +9,7 @@
 #define ROUNDS    50
 #define BUDGET_US 10000
 
-_Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
+[[noreturn]] void glbp_assert_failed(const char *what, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: assertion failed: %s\n", file, line, what);
     abort();

@@ -5,14 +5,13 @@
 #ifndef FUZZ_H
 #define FUZZ_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 /* Runs one input and returns 0. A violated invariant aborts the process. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-_Noreturn void fuzz_failed(const char *what, const char *file, int line);
+[[noreturn]] void fuzz_failed(const char *what, const char *file, int line);
 
 /* An invariant. Stays on in every build. */
 #define FUZZ_REQUIRE(what)                                                                         \

@@ -4,7 +4,6 @@
  * The first byte selects 0 HAProxy, 1 DNS over TCP, 2 DNS over UDP or 3 rate-limited UDP; adding 4
  * enables dns.cname. The rest is the query.
  */
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -34,7 +34,7 @@ static unsigned below(struct message *message, unsigned bound)
 /* Appends up to four copies of a record of any type, as far as they fit. */
 static void add_run(struct message *message, size_t section)
 {
-    uint8_t record[sizeof(NAME) + 10 + DATA_MAX] = {0};
+    uint8_t record[sizeof(NAME) + 10 + DATA_MAX] = {};
     memcpy(record, NAME, sizeof(NAME));
     uint8_t *fields = record + sizeof(NAME);
     unsigned type = below(message, below(message, 8) == 0 ? UINT16_MAX + 1 : COMMON_TYPES);

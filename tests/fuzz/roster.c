@@ -41,7 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static const struct glbp_interface link = {.name = "eth0"};
     json_t *json = json_loadb((const char *)data, size, 0, NULL);
     struct glbp_roster roster;
-    struct glbp_plan plan = {0};
+    struct glbp_plan plan = {};
     struct glbp_membership membership = {.fresh = false};
     glbp_membership_update(&membership, glbp_roster_decode(json, &roster) ? &roster : NULL);
     glbp_membership_plan(&membership, &addresses, &plan);

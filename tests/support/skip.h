@@ -4,7 +4,6 @@
 
 #include <check.h>
 #include <sched.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/wait.h>
 #include <unistd.h>

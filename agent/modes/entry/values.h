@@ -2,7 +2,6 @@
 #ifndef GLBP_ENTRY_VALUES_H
 #define GLBP_ENTRY_VALUES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "proto/limits.h"

@@ -31,7 +31,7 @@ struct table_changes {
     bool table_deleted, rule_deleted;
 };
 
-_Static_assert((int)NFTA_TABLE_NAME == (int)NFTA_RULE_TABLE, "one parser reads both");
+static_assert((int)NFTA_TABLE_NAME == (int)NFTA_RULE_TABLE, "one parser reads both");
 
 static int on_table_attribute(const struct nlattr *attribute, void *ctx)
 {
@@ -56,7 +56,7 @@ bool glbp_firewall_was_flushed(int fd, bool after_write)
 {
     struct table_changes changes = {.table_deleted = false};
     for (int i = 0; i < READS_MAX; i++) {
-        _Alignas(struct nlmsghdr) char bytes[8192];
+        alignas(struct nlmsghdr) char bytes[8192];
         ssize_t len = recv(fd, bytes, sizeof(bytes), 0);
         if (len >= 0)
             (void)mnl_cb_run(bytes, (size_t)len, 0, 0, on_notification, &changes);

@@ -3,7 +3,6 @@
 #ifndef GLBP_FORWARD_FIREWALL_H
 #define GLBP_FORWARD_FIREWALL_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /* A descriptor that becomes readable when the ruleset changes, or -1 with errno set. */

@@ -13,8 +13,8 @@
 #define NS_PER_S UINT64_C(1000000000)
 
 struct batch {
-    _Alignas(struct nlmsghdr) char bytes[4096]; /* three tables need less than half of it */
-    size_t len;                                 /* without the last message */
+    alignas(struct nlmsghdr) char bytes[4096]; /* three tables need less than half of it */
+    size_t len;                                /* without the last message */
     struct nlmsghdr *last;
     char chain[32];
 };
@@ -126,7 +126,7 @@ static int commit(const struct batch *batch)
     if (fd < 0)
         return -errno;
     int result = send(fd, batch->bytes, batch->len + batch->last->nlmsg_len, 0) < 0 ? -errno : 0;
-    _Alignas(struct nlmsghdr) char bytes[8192];
+    alignas(struct nlmsghdr) char bytes[8192];
     ssize_t len = result == 0 ? recv(fd, bytes, sizeof(bytes), 0) : 0;
     if (len > 0 && mnl_cb_run(bytes, (size_t)len, 0, 0, NULL, NULL) == MNL_CB_ERROR)
         result = -errno;

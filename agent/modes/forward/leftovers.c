@@ -85,7 +85,7 @@ static int on_chain(const struct nlmsghdr *message, void *ctx)
 /* Returns 0 or a negative errno, which is -EINTR if the ruleset changed meanwhile. */
 static int search_chains(struct search *search)
 {
-    _Alignas(struct nlmsghdr) char bytes[NLMSG_SPACE(sizeof(struct nfgenmsg))];
+    alignas(struct nlmsghdr) char bytes[NLMSG_SPACE(sizeof(struct nfgenmsg))];
     struct nlmsghdr *request = mnl_nlmsg_put_header(bytes);
     request->nlmsg_type = NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETCHAIN;
     request->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;

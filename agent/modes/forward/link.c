@@ -159,7 +159,7 @@ static ssize_t send_ndp(const struct glbp_interface *link, const struct glbp_pac
     if (is_unicast(packet) && !glbp_addr_is_any(&packet->peer))
         memcpy(&to.sin6_addr, packet->peer.ip, sizeof(to.sin6_addr));
 
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(from))] = {0};
+    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(from))] = {};
     struct msghdr message = {.msg_name = &to,
                              .msg_namelen = sizeof(to),
                              .msg_iov = &data,
@@ -188,7 +188,7 @@ int glbp_link_send(const struct glbp_interface *link, struct glbp_packet packet)
 static enum reading read_arp(int fd, struct glbp_packet *ret)
 {
     uint8_t bytes[sizeof(struct ether_arp)];
-    struct sockaddr_ll from = {0};
+    struct sockaddr_ll from = {};
     socklen_t from_len = sizeof(from);
     ssize_t len = recvfrom(fd, bytes, sizeof(bytes), 0, (struct sockaddr *)&from, &from_len);
     if (len < 0)
@@ -202,8 +202,8 @@ static enum reading read_arp(int fd, struct glbp_packet *ret)
 static enum reading read_ndp(int fd, struct glbp_packet *ret)
 {
     uint8_t bytes[ETH_DATA_LEN];
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
-    struct sockaddr_in6 sender = {0};
+    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+    struct sockaddr_in6 sender = {};
     struct iovec data = {.iov_base = bytes, .iov_len = sizeof(bytes)};
     struct msghdr message = {.msg_name = &sender,
                              .msg_namelen = sizeof(sender),

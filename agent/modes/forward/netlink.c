@@ -13,7 +13,7 @@
 #define ROUTES_MAX     (GLBP_GROUPS_MAX * GLBP_ADDRESSES_MAX)
 
 struct request {
-    _Alignas(struct nlmsghdr) char bytes[256];
+    alignas(struct nlmsghdr) char bytes[256];
 };
 
 struct kernel_route {
@@ -47,7 +47,7 @@ int glbp_netlink_exchange(int bus, const struct nlmsghdr *message, mnl_cb_t call
     int state =
         mnl_socket_sendto(netlink, message, message->nlmsg_len) < 0 ? MNL_CB_ERROR : MNL_CB_OK;
     while (state == MNL_CB_OK) {
-        _Alignas(struct nlmsghdr) char bytes[8192];
+        alignas(struct nlmsghdr) char bytes[8192];
         ssize_t len = mnl_socket_recvfrom(netlink, bytes, sizeof(bytes));
         state = len < 0 ? MNL_CB_ERROR : mnl_cb_run(bytes, (size_t)len, 0, 0, callback, ctx);
     }

@@ -54,7 +54,7 @@ static void assign_owners(struct glbp_plan *plan, const struct glbp_addresses *a
     for (size_t i = 0; i < addresses->n; i++)
         if (glbp_addr_is_v4(&addresses->items[i]) == v4)
             indexes[n++] = i;
-    size_t shares[GLBP_ROSTER_MAX] = {0};
+    size_t shares[GLBP_ROSTER_MAX] = {};
     for (size_t i = 0; i < roster->n; i++)
         shares[i] = roster->hosts[i].slot <= n ? 1 : 0;
     for (uint32_t i = 0; i < n; i++) {

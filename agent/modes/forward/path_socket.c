@@ -126,7 +126,7 @@ int glbp_path_socket_send(void *ctx, const struct glbp_raw_segment *segment,
  * them. */
 static bool has_overflowed(const struct glbp_path_socket *path)
 {
-    struct tpacket_stats counters = {0};
+    struct tpacket_stats counters = {};
     socklen_t len = sizeof(counters);
     return getsockopt(path->capture_fd, SOL_PACKET, PACKET_STATISTICS, &counters, &len) != 0 ||
            counters.tp_drops > 0;
@@ -139,7 +139,7 @@ void glbp_path_socket_receive(struct glbp_path_socket *path, struct glbp_path_te
         if (overflowed)
             glbp_path_tester_overflow(test);
         uint8_t bytes[GLBP_SEGMENT_MAX];
-        struct sockaddr_ll from = {0};
+        struct sockaddr_ll from = {};
         socklen_t from_len = sizeof(from);
         ssize_t len = recvfrom(path->capture_fd, bytes, sizeof(bytes), 0, (struct sockaddr *)&from,
                                &from_len);

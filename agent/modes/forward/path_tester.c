@@ -22,8 +22,8 @@ enum {
     NOTE_TRIAL_LOST = 0x80,
 };
 
-_Static_assert(GLBP_PATH_STATES <= NOTE_STATE + 1, "a note carries the state");
-_Static_assert(GLBP_PORTS_MAX <= 64, "a set of ports is one word");
+static_assert(GLBP_PATH_STATES <= NOTE_STATE + 1, "a note carries the state");
+static_assert(GLBP_PORTS_MAX <= 64, "a set of ports is one word");
 
 static uint64_t bit(size_t index)
 {
@@ -57,11 +57,11 @@ static void forget_ports_without_weight(struct glbp_path_tester *test)
     for (size_t i = 0; i < test->n; i++) {
         struct glbp_path_host *host = &test->hosts[i];
         if (!host->has_weight) {
-            host->ports = (struct glbp_path_ports){0};
+            host->ports = (struct glbp_path_ports){};
             host->refused_once = 0;
         }
         if (!test->hosts[test->self].has_weight)
-            host->our_ports = (struct glbp_path_ports){0};
+            host->our_ports = (struct glbp_path_ports){};
     }
 }
 
@@ -151,7 +151,7 @@ static void end_round(struct glbp_path_tester *test, uint64_t now_ms)
             continue;
         host->state = GLBP_PATH_UNTESTED;
         host->route = GLBP_PATH_ROUTE_UNKNOWN;
-        host->our_ports = (struct glbp_path_ports){0};
+        host->our_ports = (struct glbp_path_ports){};
     }
     if (!test->repeats_port)
         test->port = (test->port + 1) % test->ports->n;
@@ -169,7 +169,7 @@ static void send_direct(struct glbp_path_tester *test, uint64_t now_ms)
         struct glbp_path_host *host = &test->hosts[i];
         if (i == test->self)
             continue;
-        host->trial = (struct glbp_path_attempt){0};
+        host->trial = (struct glbp_path_attempt){};
         host->direct = new_attempt(test, now_ms);
         struct glbp_raw_segment syn = syn_of(test, &host->direct);
         int result = test->send(test->ctx, &syn, &host->addr);
@@ -341,7 +341,7 @@ static void hear_note(struct glbp_path_tester *test, struct glbp_path_host *host
         ports->closed = (ports->closed & ~bit(i)) | ((note & NOTE_PORT_CLOSED) != 0 ? bit(i) : 0);
     }
     enum glbp_path_state outcome = judge_trial(test, &host->seen, note);
-    host->seen = (struct glbp_path_sighting){0};
+    host->seen = (struct glbp_path_sighting){};
     if (progress(outcome) > progress(test->outcome))
         test->outcome = outcome;
     if ((note & NOTE_TRIAL_LOST) != 0)
@@ -398,7 +398,7 @@ static struct glbp_path_ports ports_at(const struct glbp_path_tester *test, size
 {
     if (host != test->self)
         return test->hosts[host].ports;
-    struct glbp_path_ports ports = {0};
+    struct glbp_path_ports ports = {};
     for (size_t i = 0; i < test->n; i++) {
         ports.open |= test->hosts[i].our_ports.open;
         ports.closed |= test->hosts[i].our_ports.closed;

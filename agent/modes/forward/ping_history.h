@@ -3,7 +3,6 @@
 #ifndef GLBP_FORWARD_PING_HISTORY_H
 #define GLBP_FORWARD_PING_HISTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define GLBP_TICK_MS        30

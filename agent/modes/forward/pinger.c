@@ -65,8 +65,8 @@ bool glbp_pinger_tick(struct glbp_pinger *pinger, uint64_t now_ms)
 bool glbp_pinger_receive(const struct glbp_pinger *pinger, glbp_pinger_fn *on_echo, void *ctx)
 {
     for (int i = 0; i < READS_MAX; i++) {
-        uint8_t bytes[64] = {0}; /* the longest IPv4 header, and the ICMP type */
-        struct sockaddr_storage sender = {0};
+        uint8_t bytes[64] = {}; /* the longest IPv4 header, and the ICMP type */
+        struct sockaddr_storage sender = {};
         socklen_t len = sizeof(sender);
         struct glbp_addr from;
         if (recvfrom(pinger->fd, bytes, sizeof(bytes), 0, (struct sockaddr *)&sender, &len) < 0 ||

@@ -9,7 +9,7 @@
 /* Any seed works. This one was selected for accurate shares among the first six slots. */
 #define SEED (UINT64_C(5817) << 32)
 
-_Static_assert(GLBP_BUCKETS == 1 << 2 * HALF_BITS, "rank() permutes the buckets");
+static_assert(GLBP_BUCKETS == 1 << 2 * HALF_BITS, "rank() permutes the buckets");
 
 /* SplitMix64, reduced to its top 32 bits. */
 static uint32_t mix(uint64_t x)

@@ -14,8 +14,9 @@
 #include "agent/modes/forward/raw.h"
 #include "agent/modes/forward/ruleset.h"
 
-#define PORT_FIELD_LEN    4                   /* nftables pads each part of a key */
-#define CLIENTS_MAX       (2 * (size_t)65536) /* twice the set's size, as a dump may repeat elements */
+#define PORT_FIELD_LEN 4                   /* nftables pads each part of a key */
+#define CLIENTS_MAX    (2 * (size_t)65536) /* twice the set's size, as a dump may repeat elements */
+
 #define READS_PER_BATCH   8
 #define TICKLES_PER_BATCH 500
 
@@ -31,7 +32,7 @@ int glbp_tickle_start(struct glbp_tickle *tickle, uint32_t group_id, bool v4)
     }
     char set[32];
     (void)snprintf(set, sizeof(set), GLBP_RULESET_CLIENTS "%u", group_id);
-    _Alignas(struct nlmsghdr) char bytes[128] = {0};
+    alignas(struct nlmsghdr) char bytes[128] = {};
     struct nlmsghdr *message = mnl_nlmsg_put_header(bytes);
     message->nlmsg_type = NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETSETELEM;
     message->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
@@ -109,7 +110,7 @@ static int on_message_field(const struct nlattr *attribute, void *ctx)
  * itself, because mnl_cb_run() would abandon the dump whenever the ruleset changes meanwhile. */
 static void read_clients(struct glbp_tickle *tickle)
 {
-    _Alignas(struct nlmsghdr) char bytes[32768];
+    alignas(struct nlmsghdr) char bytes[32768];
     int len = (int)recv(tickle->set_fd, bytes, sizeof(bytes), 0);
     bool more = false;
     for (const struct nlmsghdr *message = (const void *)bytes;

@@ -8,7 +8,6 @@
 #ifndef GLBP_FORWARD_TICKLE_H
 #define GLBP_FORWARD_TICKLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #define GLBP_HANDOVER_MESSAGES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define GLBP_HANDOVER_DETAIL_SIZE 200

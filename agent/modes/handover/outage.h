@@ -3,7 +3,6 @@
 #ifndef GLBP_HANDOVER_OUTAGE_H
 #define GLBP_HANDOVER_OUTAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Zeroed at first. */

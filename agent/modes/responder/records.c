@@ -123,7 +123,7 @@ static bool draw_gateways(struct glbp_records *records, const struct glbp_table 
     uint32_t total = sum_weights(records, table, sums);
     if (total == 0)
         return false;
-    uint64_t draws[DRAWS] = {0};
+    uint64_t draws[DRAWS] = {};
     if (getrandom(draws, sizeof(draws), 0) != sizeof(draws))
         records->failed = true;
     for (size_t draw = 0; draw < DRAWS; draw++) {

@@ -5,7 +5,6 @@
 #define GLBP_SERVICE_AGENT_CLIENT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/un.h>
 

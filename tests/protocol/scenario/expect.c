@@ -205,7 +205,7 @@ static void evaluate(struct expect_query *query)
     scenario_error(query->scenario, "unknown subject \"%s\"", query->words[0]);
 }
 
-static bool holds(struct expect_query *query, const char *operator, const char * value)
+static bool holds(struct expect_query *query, const char *operator, const char *value)
 {
     evaluate(query);
     char *end;

@@ -31,7 +31,7 @@ static struct script_block *block_add(struct scenario_script *script)
         script->cap = script->cap ? 2 * script->cap : 16;
         script->blocks = sim_realloc(script->blocks, script->cap * sizeof(script->blocks[0]));
     }
-    script->blocks[script->n] = (struct script_block){0};
+    script->blocks[script->n] = (struct script_block){};
     return &script->blocks[script->n++];
 }
 

@@ -11,7 +11,6 @@
 #ifndef GLBP_SCENARIO_SCRIPT_H
 #define GLBP_SCENARIO_SCRIPT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct script_line {

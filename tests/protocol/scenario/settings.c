@@ -8,10 +8,7 @@ static const struct setting {
     const char *key;
     size_t offset; /* of a uint32_t in the group's config */
 } settings[] = {
-#define SETTING(key)                                                                               \
-    {                                                                                              \
-#key, offsetof(struct glbp_group_config, key)                                              \
-    }
+#define SETTING(key) {#key, offsetof(struct glbp_group_config, key)}
     SETTING(id),
     SETTING(priority),
     SETTING(preempt_delay_ms),

@@ -36,7 +36,7 @@ static int prefer(const struct glbp_table *a, const struct glbp_table *b)
 static void poll(struct sim_check *check, struct sim_frontend *frontend)
 {
     const struct glbp_table *best = NULL;
-    struct glbp_stamp greatest = {0};
+    struct glbp_stamp greatest = {};
     uint64_t hold_ms = check->world->hosts[0].config.hold_ms;
     for (size_t i = 0; i < check->world->hosts_n; i++) {
         const struct glbp_table *table = served_by(&check->world->hosts[i]);
@@ -54,7 +54,7 @@ static void poll(struct sim_check *check, struct sim_frontend *frontend)
         frontend->greatest_ms = check->world->now_ms;
     } else if (++frontend->polls_without >= POLLS_TO_FORGET &&
                check->world->now_ms - frontend->greatest_ms >= 2 * hold_ms) {
-        frontend->greatest = (struct glbp_stamp){0};
+        frontend->greatest = (struct glbp_stamp){};
     }
     if (glbp_stamp_cmp(&best->stamp, &frontend->greatest) >= 0) {
         frontend->greatest = best->stamp;

@@ -97,7 +97,7 @@ void sim_check_truth(struct sim_check *check, const uint8_t *in)
     }
     for (size_t i = 0; table && i < world->hosts_n; i++) {
         const struct glbp_gateway *gateway = glbp_pool_find(table, world->hosts[i].node);
-        struct glbp_member_view view = {0};
+        struct glbp_member_view view = {};
         enum glbp_gateway_state is = GLBP_GATEWAY_ACTIVE;
         if (!counts(check, in, i))
             continue;

@@ -48,8 +48,8 @@ uint64_t sim_check_content(const struct glbp_table *table)
     return hash;
 }
 
-static _Noreturn void bad(struct sim_check *check, const struct sim_host *host, const char *what,
-                          const struct glbp_table *table, const struct glbp_gateway *gateway)
+[[noreturn]] static void bad(struct sim_check *check, const struct sim_host *host, const char *what,
+                             const struct glbp_table *table, const struct glbp_gateway *gateway)
 {
     sim_fail(check->world, "%s: %s: table %" PRIu64 ".%s.%" PRIu64 " slot %u of %s, %s", what,
              host->label, table->stamp.term, table->stamp.avg, table->stamp.version,

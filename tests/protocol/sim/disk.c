@@ -33,7 +33,7 @@ bool sim_disk_table(const struct sim_host *host, struct glbp_table *ret)
 {
     const struct sim_disk *disk = &host->disk;
     size_t cap = host->config.max_members;
-    *ret = (struct glbp_table){0};
+    *ret = (struct glbp_table){};
     if (disk->table_len == 0)
         return false;
     ret->gateways = sim_alloc(cap * sizeof(ret->gateways[0]));
@@ -43,5 +43,5 @@ bool sim_disk_table(const struct sim_host *host, struct glbp_table *ret)
 void sim_disk_wipe(struct sim_host *host)
 {
     sim_free(host->disk.table);
-    host->disk = (struct sim_disk){0};
+    host->disk = (struct sim_disk){};
 }

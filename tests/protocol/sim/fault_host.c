@@ -38,7 +38,7 @@ static void reboot(struct sim_faults *faults, struct sim_host *host, uint32_t va
         sim_disk_wipe(host);
     else if (host->disk.table_len > 0) { /* a torn write */
         host->disk.table_len = sim_rng_below(&faults->rng, host->disk.table_len);
-        host->disk.stamp = (struct glbp_stamp){0};
+        host->disk.stamp = (struct glbp_stamp){};
     }
     if (variant % 2)
         host->wall_offset_ms += clock_step(faults);

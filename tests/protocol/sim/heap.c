@@ -61,5 +61,5 @@ bool sim_heap_pop(struct sim_heap *heap, uint64_t until_ms, struct sim_event *re
 void sim_heap_fini(struct sim_heap *heap)
 {
     sim_free(heap->events);
-    *heap = (struct sim_heap){0};
+    *heap = (struct sim_heap){};
 }

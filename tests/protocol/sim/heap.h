@@ -4,7 +4,6 @@
 #ifndef GLBP_SIM_HEAP_H
 #define GLBP_SIM_HEAP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -27,7 +27,7 @@ static const char usage[] =
     "  --packets       like --verbose, with every datagram sent\n"
     "exit codes: 0 all invariants held, 1 one did not, 2 usage\n";
 
-static _Noreturn void usage_error(const char *what, const char *value)
+[[noreturn]] static void usage_error(const char *what, const char *value)
 {
     fprintf(stderr, "glbp-sim: %s: %s\n%s", what, value, usage);
     exit(2);
@@ -69,11 +69,11 @@ static enum sim_class class_named(const char *text)
 {
     int class = 0;
     while (class < SIM_CLASS_COUNT &&
-           (!text || strcmp(text, sim_class_name((enum sim_class) class)) != 0))
-        class ++;
+           (!text || strcmp(text, sim_class_name((enum sim_class)class)) != 0))
+        class++;
     if (class == SIM_CLASS_COUNT)
         usage_error("--class", text ? text : "needs a name");
-    return (enum sim_class) class;
+    return (enum sim_class)class;
 }
 
 static uint64_t kinds(const char *text)

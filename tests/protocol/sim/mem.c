@@ -9,8 +9,8 @@ struct allocation {
     struct allocation *next, **link;
 };
 #define HEAD_SIZE                                                                                  \
-    ((sizeof(struct allocation) + _Alignof(max_align_t) - 1) / _Alignof(max_align_t) *             \
-     _Alignof(max_align_t))
+    ((sizeof(struct allocation) + alignof(max_align_t) - 1) / alignof(max_align_t) *               \
+     alignof(max_align_t))
 
 static struct allocation *blocks;
 

@@ -228,7 +228,7 @@ static void send_with(struct sim_host *host, const struct glbp_send *send, uint3
 
 void sim_net_send(struct sim_host *host, const struct glbp_send *send)
 {
-    uint32_t keys[GLBP_SENDERS_MAX] = {0};
+    uint32_t keys[GLBP_SENDERS_MAX] = {};
     size_t n = 1;
     if (host->world->with_envelope)
         n = glbp_keychain_senders(sim_host_keychain(host), sim_host_now(host).wall_ms,

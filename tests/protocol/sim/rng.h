@@ -3,7 +3,6 @@
 #ifndef GLBP_SIM_RNG_H
 #define GLBP_SIM_RNG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sim_rng {

@@ -208,7 +208,7 @@ void sim_run(const struct sim_options *options, struct sim_result *ret)
         run->faults.ctx = run;
     }
     sim_check_frontends_shuffle(&run->check, &run->faults.rng);
-    *ret = (struct sim_result){0};
+    *ret = (struct sim_result){};
     if (setjmp(world->on_fail) == 0) {
         if (run->setup.real_signatures)
             sim_world_sign(world);

@@ -19,7 +19,7 @@ void sim_fail(struct sim_world *world, const char *format, ...)
     longjmp(world->on_fail, 1);
 }
 
-_Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
+[[noreturn]] void glbp_assert_failed(const char *what, const char *file, int line)
 {
     if (!current) {
         fprintf(stderr, "%s:%d: assert failed: %s\n", file, line, what);

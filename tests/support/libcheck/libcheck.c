@@ -7,7 +7,7 @@
 
 #include "proto/err.h"
 
-_Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
+[[noreturn]] void glbp_assert_failed(const char *what, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: assertion failed: %s\n", file, line, what);
     abort();

@@ -3,7 +3,6 @@
 #define GLBP_TESTS_LIBCHECK_H
 
 #include <check.h>
-#include <stdbool.h>
 
 /* False if TEST_ONLY is set, and its text is in neither the test's name nor the path of its file.
  * tcase_add_test() and its variants leave out such a test. */

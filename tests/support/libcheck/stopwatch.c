@@ -3,7 +3,6 @@
 #include <check.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <threads.h>
 
 #define TICK_MS 5

@@ -2,7 +2,6 @@
 #include "tests/support/nomem/nomem.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 void *__real_malloc(size_t size);

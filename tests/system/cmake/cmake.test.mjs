@@ -63,6 +63,12 @@ function assertCtestExplains(folder, reason) {
   assert.match(listTests(folder), /: unit-wire$/m);
 }
 
+test('GCC 15 is named as too old', () => {
+  const { status, stderr } = configureWithout([], join(dir, 'old'), '-DCMAKE_C_COMPILER=gcc', '-DCMAKE_C_FLAGS=-U__GNUC__ -D__GNUC__=15');
+  assert.equal(status, 1);
+  assert.match(stderr.replaceAll(/\s+/g, ' '), /gcc 15[\d.]+ is too old: install GCC 16/);
+});
+
 test('a plain build gives ctest the C tests', () => {
   const listed = listTests(build);
   for (const name of ['unit-wire', 'spec.protocol', 'scenario.rolling_agents', 'sim.kept']) assert.ok(listed.includes(`: ${name}\n`), name);

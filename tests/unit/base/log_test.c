@@ -213,7 +213,7 @@ static size_t count(const char *text, const char *word)
 
 START_TEST(level_filters_lines)
 {
-    struct glbp_throttle throttle = {0};
+    struct glbp_throttle throttle = {};
     catch_stderr();
     glbp_log(LOG_INFO, "CONFIG", "before %d", 1); /* no thread yet, so written directly */
     ck_assert_int_eq(glbp_log_start(LOG_NOTICE, false), 0);
@@ -243,7 +243,7 @@ END_TEST
 /* Two subjects share one limit, which the first one exhausts. */
 START_TEST(throttle_ends_on_newest_line_of_each_subject)
 {
-    struct glbp_throttle throttle = {0};
+    struct glbp_throttle throttle = {};
     catch_stderr();
     for (int i = 0; i < 100; i++)
         glbp_throttle_write(&throttle, 0, 1000, 4, "a down");
@@ -263,7 +263,7 @@ END_TEST
 
 START_TEST(throttle_discards_pending_line_when_newer_one_is_written)
 {
-    struct glbp_throttle throttle = {0};
+    struct glbp_throttle throttle = {};
     catch_stderr();
     while (glbp_throttle_write(&throttle, 0, 1000, 4, "a down"))
         continue;
@@ -278,7 +278,7 @@ END_TEST
 
 START_TEST(throttle_bounds_its_memory_and_reports_the_loss)
 {
-    struct glbp_throttle throttle = {0};
+    struct glbp_throttle throttle = {};
     catch_stderr();
     for (uint64_t i = 0; i < GLBP_THROTTLE_BURST + GLBP_THROTTLE_SUBJECTS + 7; i++)
         glbp_throttle_write(&throttle, i * GLBP_THROTTLE_LIMITS, 1000, 6, "#");
@@ -324,7 +324,7 @@ static void log_lines(int from, int n)
 /* Repeats within 10 s are suppressed, and the next line reports their number. */
 START_TEST(repeated_lines_are_rate_limited)
 {
-    struct glbp_log_limit limit = {0};
+    struct glbp_log_limit limit = {};
     catch_stderr();
     for (uint64_t ms = 5; ms < 10000; ms += 1000)
         glbp_log_limited(&limit, ms, LOG_WARNING, "CONFIG", "line %d", 1);

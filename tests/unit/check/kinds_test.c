@@ -287,7 +287,7 @@ END_TEST
 
 START_TEST(rise_and_fall)
 {
-    struct glbp_rise_fall state = {0};
+    struct glbp_rise_fall state = {};
     const unsigned rise = 3;
     const unsigned fall = 2;
     ck_assert(glbp_rise_fall_is_unsettled(&state));
@@ -312,7 +312,7 @@ END_TEST
 
 START_TEST(alternating_results_keep_verdict)
 {
-    struct glbp_rise_fall state = {0};
+    struct glbp_rise_fall state = {};
     for (int i = 0; i < 3600; i++)
         ck_assert(!glbp_rise_fall_record(&state, i % 2 == 0, 2, 2));
     ck_assert_int_eq(state.verdict, GLBP_VERDICT_UNKNOWN);

@@ -2,7 +2,6 @@
 #ifndef GLBP_CHECK_SERVER_H
 #define GLBP_CHECK_SERVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -3,7 +3,6 @@
 #define GLBP_CONFIG_TEST_H
 
 #include <check.h>
-#include <stdbool.h>
 
 TCase *config_golden(bool rewrite_files);
 TCase *config_clash(void);

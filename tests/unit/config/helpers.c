@@ -278,7 +278,7 @@ START_TEST(key_files)
     static const char digits[] = "00112233445566778899aAbBcCdDeEfF"
                                  "00112233445566778899AABBCCDDEEFF\r\n";
     char path[] = "/tmp/glbp-keyXXXXXX";
-    uint8_t key[GLBP_KEY_LEN] = {0};
+    uint8_t key[GLBP_KEY_LEN] = {};
     int fd = mkstemp(path);
     ck_assert_int_ge(fd, 0);
     close(fd);

@@ -44,7 +44,7 @@ static struct glbp_config *valid(const char *text)
 
 static bool find_own(const struct glbp_config *config, struct glbp_addr *ret)
 {
-    struct glbp_ifaces ifaces = {0};
+    struct glbp_ifaces ifaces = {};
     ck_assert_int_eq(glbp_ifaces_read(&ifaces), 0);
     bool found = glbp_ownaddr_choose(config, &ifaces, ret) != GLBP_OWNADDR_NONE;
     glbp_ifaces_fini(&ifaces);

@@ -185,7 +185,7 @@ static const struct {
 START_TEST(new_node_address_changes_only_defaults)
 {
     char text[256];
-    struct glbp_addr own = {0};
+    struct glbp_addr own = {};
     snprintf(text, sizeof(text), "{" AT_9 ",\"groups\":[%s]}", derived[_i].group);
     struct glbp_config *config = valid(text);
     ck_assert(glbp_addr_parse("10.1.2.3", 8, &own));
@@ -205,7 +205,7 @@ START_TEST(reload_keeps_node_address)
 {
     struct glbp_config *running = valid("{" AT_9 ",\"groups\":[{\"url\":\"http://old\"}]}");
     struct glbp_config *next = valid("{" AT_9 "}");
-    struct glbp_addr own = {0};
+    struct glbp_addr own = {};
     ck_assert(glbp_addr_parse("fd00::7", 7, &own));
     glbp_ownaddr_apply(running, &own);
     ck_assert_str_eq(running->groups[0].core.url, "http://old");

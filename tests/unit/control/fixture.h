@@ -6,7 +6,6 @@
 #define GLBP_CONTROL_FIXTURE_H
 
 #include <check.h>
-#include <stdbool.h>
 
 #include "agent/control/control.h"
 

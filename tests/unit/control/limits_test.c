@@ -106,7 +106,7 @@ START_TEST(random_input_gets_one_error_per_line)
     int fd = fixture_connect(&fixture);
     unsigned random = 20260101;
     for (int i = 0; i < 2000; i++) {
-        char line[64] = {0};
+        char line[64] = {};
         random = random * 1664525U + 1013904223U;
         for (unsigned k = 0; k < (random >> 16) % 60; k++)
             line[k] = alphabet[(random >> (k % 16)) * (k + 7) % (sizeof(alphabet) - 1)];

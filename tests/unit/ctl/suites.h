@@ -3,7 +3,6 @@
 #define GLBP_CTL_SUITES_H
 
 #include <check.h>
-#include <stdbool.h>
 
 Suite *ctl_suite(bool rewrite_golden);
 Suite *ctl_command_suite(void);

@@ -4,7 +4,6 @@
 
 #include <check.h>
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -22,7 +22,7 @@ static struct flood {
     atomic_uint late_ticks;  /* after BUFFER_READS or more */
     atomic_bool has_hellos;  /* a hello arrives before each read */
     atomic_uint changes;     /* of the table, by those hellos */
-} * flood;
+} *flood;
 
 /* Sends the agent a hello of its peer, whose gateway fails or returns with each one. */
 static void send_changing_hello(void)

@@ -166,7 +166,7 @@ START_TEST(warnings_and_findings_do_not_displace_each_other)
         snprintf(node, sizeof(node), "n%d", i / 2);
         glbp_conditions_add(&list, GLBP_COND_GATEWAY_DOWN, (struct glbp_finding){.node = node});
     }
-    glbp_conditions_add(&list, GLBP_COND_NO_KEYS, (struct glbp_finding){0});
+    glbp_conditions_add(&list, GLBP_COND_NO_KEYS, (struct glbp_finding){});
     ck_assert_str_eq(list.items[1].node, "n1");
     ck_assert_uint_eq(list.n, GLBP_FINDINGS_MAX + 1);
     ck_assert_uint_eq(list.warnings_n, 1);
@@ -194,7 +194,7 @@ START_TEST(a_full_list_keeps_the_most_severe_and_says_that_there_are_more)
     fill(&list, GLBP_COND_CUT_OFF, 1);
     fill(&list, GLBP_COND_WEIGHT_ZERO, 1);
     glbp_conditions_finish(&list);
-    size_t counts[GLBP_CONDITION_CODES] = {0};
+    size_t counts[GLBP_CONDITION_CODES] = {};
     for (size_t i = 0; i < list.n; i++)
         counts[list.items[i].code]++;
     ck_assert_uint_eq(counts[GLBP_COND_NO_GATEWAY], GLBP_GROUPS_MAX);

@@ -90,7 +90,7 @@ START_TEST(v4_addresses_that_nobody_has_announced_are_taken_one_by_one)
     struct glbp_hold holds[8] = {{.reason = GLBP_HOLD_NONE}};
     struct glbp_arp_budget budget = {.free_ms = 0};
     bool announced[8] = {false};
-    uint64_t sent_ms[200] = {0};
+    uint64_t sent_ms[200] = {};
     size_t sent_n = 0;
     for (size_t i = 0; i < 8 && owned; i++)
         lone.owned[i] = GLBP_HOLD_HOME;

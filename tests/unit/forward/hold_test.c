@@ -25,7 +25,7 @@ struct lan {
 
 static void deliver(struct lan *lan)
 {
-    unsigned responses[HOSTS_MAX] = {0};
+    unsigned responses[HOSTS_MAX] = {};
     for (size_t from = 0; from < lan->roster.n; from++) {
         const struct host *sender = &lan->hosts[from];
         if (!sender->probes && !sender->announces && sender->responds_to == 0)

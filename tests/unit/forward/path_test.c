@@ -219,7 +219,7 @@ START_TEST(a_refusal_is_recognised_with_the_longest_name_and_address)
 {
     char node[GLBP_NODE_SIZE] = "", text[GLBP_HOLDERS_WARNING_SIZE];
     memset(node, 'n', sizeof(node) - 1);
-    struct glbp_addr service = {0};
+    struct glbp_addr service = {};
     memset(service.ip, 0xfd, sizeof(service.ip));
     ck_assert(glbp_refusal_matches(glbp_refusal_warning(node, &service, 65535, text), node, 65535));
 }

@@ -35,7 +35,7 @@ static void draw(struct sample *sample, int seed)
 
 static void check_family(const struct sample *sample, size_t first, size_t n)
 {
-    size_t owners[GLBP_ADDRESSES_PER_FAMILY] = {0};
+    size_t owners[GLBP_ADDRESSES_PER_FAMILY] = {};
     for (size_t i = 0; i < sample->roster.n; i++) {
         const struct glbp_roster_host *host = &sample->roster.hosts[i];
         const enum glbp_hold_reason *owned = sample->plans[i].owned + first;
@@ -133,7 +133,7 @@ START_TEST(v3_the_lowest_slot_wins_a_tie_and_reports_the_reason)
     struct glbp_roster roster = healthy_roster(4);
     set_state(&roster.hosts[0], GLBP_GATEWAY_DOWN);
     set_state(&roster.hosts[2], GLBP_GATEWAY_DRAINING);
-    struct glbp_plan plan = {0};
+    struct glbp_plan plan = {};
     plan_for(&plan, &addresses, &roster, 1);
     ck_assert_int_eq(plan.owned[0], GLBP_HOLD_DOWN);
     ck_assert_int_eq(plan.owned[4], GLBP_HOLD_VACANT);
@@ -155,7 +155,7 @@ START_TEST(v9_a_down_gateway_leaves_the_ring_until_its_agent_returns)
     };
     struct glbp_addresses addresses = virtual_addresses(3, 0);
     struct glbp_roster roster = healthy_roster(3);
-    struct glbp_plan plan = {0};
+    struct glbp_plan plan = {};
     for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++) {
         set_state(&roster.hosts[1], steps[i].state);
         roster.hosts[1].closing = steps[i].closing;
@@ -169,7 +169,7 @@ START_TEST(v6_a_host_without_weight_takes_addresses_only_if_none_has_weight)
 {
     struct glbp_addresses addresses = virtual_addresses(1, 0);
     struct glbp_roster roster = healthy_roster(2);
-    struct glbp_plan plan = {0};
+    struct glbp_plan plan = {};
     set_state(&roster.hosts[0], GLBP_GATEWAY_DOWN);
     plan_for(&plan, &addresses, &roster, 0);
     ck_assert(!plan.willing);
@@ -183,7 +183,7 @@ START_TEST(v7_a_host_may_be_cut_off_once_half_of_the_hosts_are_lost)
 {
     struct glbp_addresses addresses = virtual_addresses(1, 0);
     struct glbp_roster roster = healthy_roster(4);
-    struct glbp_plan plan = {0};
+    struct glbp_plan plan = {};
     set_state(&roster.hosts[1], GLBP_GATEWAY_DOWN);
     set_state(&roster.hosts[2], GLBP_GATEWAY_DOWN);
     roster.hosts[1].agent_live = false;

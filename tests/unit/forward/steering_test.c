@@ -6,7 +6,7 @@
 static struct glbp_steering steering_for(struct glbp_roster *roster, size_t self)
 {
     struct glbp_addresses addresses = virtual_addresses(1, 0);
-    struct glbp_plan plan = {0};
+    struct glbp_plan plan = {};
     plan_for(&plan, &addresses, roster, self);
     return plan.steering;
 }

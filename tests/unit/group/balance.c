@@ -134,7 +134,7 @@ START_TEST(rendezvous_follows_the_weights_within_a_point)
 {
     setup(mixes[_i], SLOTS);
     double sum = 0;
-    unsigned got[SLOTS] = {0};
+    unsigned got[SLOTS] = {};
     for (size_t i = 0; i < SLOTS; i++)
         sum += mixes[_i][i];
     for (unsigned key = 0; key < KEYS; key++)
@@ -158,7 +158,7 @@ START_TEST(the_loss_of_a_gateway_moves_only_its_clients)
         before[key] = (uint8_t)choice(key);
     gateways[1].state = GLBP_GATEWAY_DOWN;
     unsigned moved = 0;
-    unsigned got[SLOTS] = {0};
+    unsigned got[SLOTS] = {};
     for (unsigned key = 0; key < KEYS; key++) {
         int after = choice(key);
         ck_assert_int_ne(after, 1);

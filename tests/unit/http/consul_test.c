@@ -143,7 +143,7 @@ START_TEST(a_change_in_any_group_wakes_a_catalog_query)
                    rig_field(&reply, "X-Consul-Index"));
     int fd = rig_connect(rig.port);
     rig_send(fd, request, strlen(request));
-    for (struct glbp_http_counters counters = {0}; counters.values[GLBP_HTTP_POLLS] == 0;
+    for (struct glbp_http_counters counters = {}; counters.values[GLBP_HTTP_POLLS] == 0;
          rig_sleep_ms(5))
         glbp_http_counters(rig.http, &counters);
     publish_mobile(2, 2, GLBP_GATEWAY_ACTIVE);

@@ -290,7 +290,7 @@ static int pipeline_and_end(const char *ending)
 /* Whether the kernel has the server's end of the connection, with or without a descriptor. */
 static bool kernel_has_server_end(int client_fd)
 {
-    struct sockaddr_in client = {0};
+    struct sockaddr_in client = {};
     ck_assert_int_eq(
         getsockname(client_fd, (struct sockaddr *)&client, &(socklen_t){sizeof(client)}), 0);
     char ends[32], line[256];

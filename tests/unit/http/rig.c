@@ -249,12 +249,12 @@ void rig_read(int fd, bool to_head, struct reply *ret)
 
 int rig_server_end_of(int client_fd)
 {
-    struct sockaddr_storage client = {0};
+    struct sockaddr_storage client = {};
     socklen_t len = sizeof(client);
     ck_assert_int_eq(getsockname(client_fd, (struct sockaddr *)&client, &len), 0);
     for (int fd = 0;; fd++) {
         ck_assert_int_lt(fd, FD_SETSIZE);
-        struct sockaddr_storage peer = {0};
+        struct sockaddr_storage peer = {};
         if (getpeername(fd, (struct sockaddr *)&peer, &(socklen_t){sizeof(peer)}) == 0 &&
             memcmp(&peer, &client, len) == 0)
             return fd;

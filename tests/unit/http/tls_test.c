@@ -62,7 +62,7 @@ static SSL *open_tls(void)
     SSL *tls = SSL_new(client);
     int fd = rig_connect(rig.port);
     /* With a timeout, OpenSSL's reads would fail when a stopped process continues. */
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){0}, sizeof(struct timeval));
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){}, sizeof(struct timeval));
     SSL_set_fd(tls, fd);
     return tls;
 }

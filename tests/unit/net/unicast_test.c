@@ -372,7 +372,7 @@ START_TEST(a_reload_changes_peers_and_multicast)
     ck_assert_uint_eq(nodes[0].links, 1);
 
     after = nodes[0].config;
-    nodes[0].peers[0].host = (char *)(uintptr_t) "127.0.0.3";
+    nodes[0].peers[0].host = (char *)(uintptr_t)"127.0.0.3";
     after.transport.multicast = true;
     after.transport.multicast_group = net_addr("239.255.32.22", net_port());
     glbp_net_reload(nodes[0].net, &after);

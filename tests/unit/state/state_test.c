@@ -105,7 +105,7 @@ static void command(struct glbp_state_store *store, struct glbp_commands command
 START_TEST(g3_commands_outlive_a_restart)
 {
     struct glbp_state_store *store = fixture_open(WALL_MS);
-    command(store, (struct glbp_commands){0});
+    command(store, (struct glbp_commands){});
     fixture_await(store, 2, 0, 0);
     command(store, (struct glbp_commands){.drain = true});
     fixture_await(store, 3, 0, 0);
@@ -122,7 +122,7 @@ START_TEST(g3_commands_outlive_a_restart)
         glbp_state_stop(store);
     }
     store = fixture_open(WALL_MS);
-    command(store, (struct glbp_commands){0});
+    command(store, (struct glbp_commands){});
     glbp_state_stop(store);
     store = fixture_open(WALL_MS);
     ck_assert(!glbp_state_commands(store, 10).drain && !glbp_state_commands(store, 10).has_weight);

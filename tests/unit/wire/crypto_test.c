@@ -102,7 +102,7 @@ END_TEST
 
 START_TEST(a_libcrypto_failure_fails_both_signing_and_verification)
 {
-    uint8_t datagram[GLBP_HEADER_LEN + 8] = {0}, sealed[sizeof(datagram)];
+    uint8_t datagram[GLBP_HEADER_LEN + 8] = {}, sealed[sizeof(datagram)];
     struct glbp_keychain *chain = NULL;
     bool is_signed = false;
     ck_assert_int_eq(glbp_keychain_init(mem, "shop", 0, keys, 3, &chain), 0);
@@ -128,7 +128,7 @@ END_TEST
 
 START_TEST(openssl_3_0_2_signs_and_verifies_like_later_versions)
 {
-    uint8_t expected[GLBP_HEADER_LEN + 8] = {0}, datagram[sizeof(expected)] = {0};
+    uint8_t expected[GLBP_HEADER_LEN + 8] = {}, datagram[sizeof(expected)] = {};
     struct glbp_keychain *chain = NULL;
     bool is_signed = false;
     ck_assert_int_eq(glbp_keychain_init(mem, "shop", 0, keys, 3, &chain), 0);

@@ -1,7 +1,6 @@
 /* An independent decoder that annotates the bytes of the golden files. */
 #include "tests/unit/wire/dissect.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "tests/unit/wire/packet.h"

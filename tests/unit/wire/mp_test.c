@@ -404,7 +404,7 @@ END_TEST
 
 START_TEST(a_sink_rejects_all_writes_after_an_overflow)
 {
-    uint8_t buf[4] = {0};
+    uint8_t buf[4] = {};
     struct glbp_sink sink;
     glbp_sink_init(&sink, buf, 3);
     ck_assert_int_eq(glbp_sink_write(&sink, "ab", 2), 0);

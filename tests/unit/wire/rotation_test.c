@@ -45,7 +45,7 @@ static enum glbp_reject from_to(struct glbp_keychain *from, uint64_t from_ms, ui
                                 struct glbp_keychain *to, uint64_t to_ms)
 {
     static const uint8_t payload[] = {'h', 'e', 'l', 'l', 'o'};
-    uint8_t datagram[GLBP_HEADER_LEN + sizeof(payload)] = {0};
+    uint8_t datagram[GLBP_HEADER_LEN + sizeof(payload)] = {};
     bool is_signed = false;
     memcpy(datagram + GLBP_HEADER_LEN, payload, sizeof(payload));
     uint32_t keys[GLBP_SENDERS_MAX];
