@@ -4,8 +4,12 @@
 #
 # `deploy/package image` runs that. A build from the cache would lack the libraries' security fixes.
 # The target `demo`, for docker-compose.yml, adds a shell, the example gateway and the demo page.
-FROM debian:bookworm-slim AS build
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake gcc ninja-build pkgconf \
+
+# Only the tools come from Debian unstable: GCC 16, and CMake 4.4 from experimental. The archive has Debian 12's libraries.
+FROM debian:sid-slim AS build
+RUN echo 'deb http://deb.debian.org/debian experimental main' >/etc/apt/sources.list.d/experimental.list \
+    && apt-get update && apt-get install -y --no-install-recommends ca-certificates gcc libc6-dev ninja-build pkgconf \
+    && apt-get install -y --no-install-recommends --target-release experimental cmake \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY CMakeLists.txt LICENSE *.md ./
@@ -15,10 +19,17 @@ COPY agent agent
 COPY docs docs
 COPY deploy deploy
 RUN deploy/package archive
-RUN deploy/image/make-root build/package/*.tar.gz /image
+
+# The image takes its certificates from this stage, so it must be the same Debian as the libraries.
+FROM debian:bookworm-slim AS root
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates \
+    && rm -rf /var/lib/apt/lists/*
+COPY deploy/image /src
+COPY --from=build /src/build/package/*.tar.gz /src/
+RUN /src/make-root /src/*.tar.gz /image
 
 FROM scratch AS production
-COPY --from=build /image /
+COPY --from=root /image /
 ENV PATH=/usr/bin
 USER 3222:3222
 # Volumes stay writable when the root is read-only.
@@ -29,20 +40,18 @@ HEALTHCHECK --interval=10s --timeout=5s CMD ["glbpctl", "version"]
 CMD ["glbpd"]
 
 # If the npm registry is unreachable, the demo runs with a page that reports this. Any other error fails the build.
-FROM debian:bookworm-slim AS page
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates nodejs npm \
-    && rm -rf /var/lib/apt/lists/*
+FROM node:26-bookworm-slim AS page
 WORKDIR /src
 COPY client client
 COPY deploy/lib deploy/lib
 RUN deploy/lib/build-page.sh --placeholder /page
 
-FROM debian:bookworm-slim AS demo
-RUN apt-get update && apt-get install -y --no-install-recommends nodejs socat \
+FROM node:26-bookworm-slim AS demo
+RUN apt-get update && apt-get install -y --no-install-recommends socat \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --user-group --no-create-home --shell /usr/sbin/nologin glbpd \
     && install -d -o glbpd -g glbpd -m 0750 /run/glbpd /var/lib/glbpd /etc/glbpd /etc/glbpd/keys
-COPY --from=build /image/opt/glbpd /opt/glbpd
+COPY --from=root /image/opt/glbpd /opt/glbpd
 COPY deploy/bff/*.mjs deploy/page/*.mjs deploy/compose/host /usr/lib/glbpd/
 COPY --from=page /page /usr/share/glbpd/page
 ENV PATH=/opt/glbpd/bin:$PATH

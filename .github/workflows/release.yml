@@ -14,6 +14,7 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
       - uses: actions/checkout@v5
+      - uses: ./.github/actions/tools
       - run: deploy/package release
       - uses: actions/upload-artifact@v6
         with:

@@ -26,12 +26,16 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run ${{ matrix.tests }} --allowed-skips .github/allowed-skips.txt
+      - uses: ./.github/actions/tools
+      - run: .ci/run ${{ matrix.tests }}
   # The job above has no container engine, which this suite needs.
   compose:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       # This job allows no skip, so it fails without an engine.
       - run: tests/run compose --allowed-skips /dev/null

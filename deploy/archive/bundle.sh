@@ -10,11 +10,11 @@ compile_programs() {
     local libraries=$sysroot/usr/lib/$triplet:$sysroot/lib/$triplet compiler=()
     # The build runs glbpd to generate a manual page.
     local runner="$sysroot/lib/$triplet/$loader;--inhibit-rpath;:;--library-path;$libraries"
-    install_missing gcc cmake ninja-build pkgconf
+    install_missing binutils ninja-build pkgconf
     if [ "$arch" != "$(dpkg --print-architecture)" ]; then
-        # Clang, because Debian's GCC cross compilers conflict with gcc-multilib.
-        install_missing clang qemu-user "binutils-${triplet/_/-}"
-        compiler=(-DCMAKE_C_COMPILER=clang "-DCMAKE_C_COMPILER_TARGET=$triplet")
+        # Clang, because one installation compiles for every architecture.
+        install_missing clang-22 qemu-user "binutils-${triplet/_/-}"
+        compiler=(-DCMAKE_C_COMPILER=clang-22 "-DCMAKE_C_COMPILER_TARGET=$triplet")
         runner="qemu-$machine;$runner"
     fi
     # Unlike DT_RUNPATH, the older DT_RPATH also applies to the libraries' own dependencies.

@@ -5,7 +5,7 @@
 #
 #   --placeholder    if the npm registry does not respond, writes a page that says so, and succeeds
 #
-# It needs npm and its registry. If Node is older than 20.19, a newer one from the registry goes into build/.
+# It needs Node 26, npm and its registry.
 # A failure leaves DIR unchanged. The last line on stderr names the current step, or the reason for the failure.
 set -uo pipefail
 placeholder=no
@@ -45,10 +45,10 @@ download_failed() {
     exit
 }
 
+require_node || exit 1
 command -v npm >/dev/null || { echo "npm is not installed" >&2; exit 1; }
 mkdir -p build
 exec 9>build/page.lock && flock 9
-use_modern_node || download_failed "cannot install Node 20.19 or newer"
 cd client/example || exit 1
 # npm writes that file last: what is older than the lock file is not whole, or of another one.
 if [ ! node_modules/.package-lock.json -nt package-lock.json ]; then

@@ -15,7 +15,7 @@ LIBRARY_PACKAGES=(
 )
 # Debian 12 has no llhttp library, but ships its C sources.
 # shellcheck disable=SC2034  # used by the scripts that source this file
-BUILD_PACKAGES=(build-essential cmake ninja-build pkgconf "${LIBRARY_PACKAGES[@]}" 'libllhttp-dev|node-llhttp')
+BUILD_PACKAGES=(build-essential ninja-build pkgconf "${LIBRARY_PACKAGES[@]}" 'libllhttp-dev|node-llhttp')
 
 # require_version PROGRAM MINIMUM: fails with a message unless `PROGRAM --version` reports at least that.
 require_version() {
@@ -27,7 +27,12 @@ require_version() {
 }
 
 require_node() {
-    require_version node 18.13
+    require_version node 26
+}
+
+# CMake checks the compiler's version.
+require_cmake() {
+    require_version cmake 4.4
 }
 
 # as_root COMMAND…: uses sudo if necessary. Only with a terminal may that ask for a password.
@@ -64,8 +69,8 @@ choose_packages() {
 # is_installed PACKAGE: true if this machine has what we need from that package.
 is_installed() {
     case $1 in
-    # Node often comes from elsewhere, and Debian's npm conflicts with those builds.
-    nodejs | npm) command -v "${1%js}" >/dev/null && return ;;
+    # Node usually comes from elsewhere. Debian's is enough for the tests' hosts, which only run the example BFF.
+    nodejs) command -v node >/dev/null && return ;;
     # Only some versions of this package have the C files.
     node-llhttp) [[ $(dpkg-query --listfiles "$1" 2>/dev/null) == */usr/share/llhttp/llhttp.c* ]] || return 1 ;;
     esac
@@ -95,25 +100,10 @@ install_missing() {
     as_root "${APT_GET[@]}" install -y --no-remove --no-install-recommends "${missing[@]}" >/dev/null
 }
 
-install_npm() {
-    install_missing npm
-}
-
-# The client's tools need Node 20.19. If the system's is older, installs one under build/ and puts it first in PATH.
-use_modern_node() {
-    require_node || return 1
-    require_version node 20.19 2>/dev/null && return
-    local modern=$PWD/build/node20/node_modules/.bin
-    [ -x "$modern/node" ] ||
-        npm install --prefix build/node20 --no-save --no-audit --no-fund --fetch-retries 1 node@20 >/dev/null ||
-        return 1
-    PATH=$modern:$PATH
-}
-
 # install_node_modules DIR…: runs `npm ci` in each directory whose lock file is newer than its node_modules.
 install_node_modules() {
     local directory
-    install_npm && use_modern_node || return 1
+    require_node || return 1
     for directory in "$@"; do
         [ "$directory/node_modules/.package-lock.json" -nt "$directory/package-lock.json" ] ||
             (cd "$directory" && npm ci --no-audit --no-fund --loglevel=error >/dev/null) || return 1

@@ -1,7 +1,7 @@
 # Every parser: replays its corpus, then fuzzes it for 4 s.
 phase=compute
 builds=("$preset" 'fuzz fuzz')
-packages=(clang libclang-rt-dev llvm nodejs)
+packages=(clang-22 libclang-rt-22-dev llvm-22 nodejs)
 
 run() {
     local status=0

@@ -3,7 +3,7 @@ phase=compute
 cases=no
 targets=(glbp-sim fuzz-{hello,slice,resign,relay,group})
 builds=("release ${targets[*]}")
-packages=(gcc-multilib qemu-user nodejs)
+packages=(clang-22 gcc-multilib qemu-user nodejs)
 
 run() {
     tests/protocol/m32/run build/release

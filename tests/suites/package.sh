@@ -4,7 +4,7 @@ jobs=(hosts tests/system/package/{archive,manual,release}.test.mjs)
 builds=(release)
 packages=(debhelper lintian rpm debian-archive-keyring ca-certificates nodejs iproute2 nftables libfaketime gpg gpg-agent
     node-js-yaml jq)
-packages+=(clang qemu-user binutils-{aarch64,x86-64}-linux-gnu) # for the other architecture
+packages+=(clang-22 qemu-user binutils-{aarch64,x86-64}-linux-gnu) # for the other architecture
 packages+=(systemd) # for the /etc/machine-id that systemd-nspawn needs
 node_modules=(client)
 servers=(prometheus systemd-container)

@@ -1,6 +1,6 @@
 # The Dockerfile's stage that builds the demo page, run without a container engine.
 phase=compute
-packages=(nodejs npm ca-certificates)
+packages=(nodejs ca-certificates)
 
 run() {
     run_node_test tests/system/compose/page.test.mjs

@@ -2,7 +2,7 @@
 phase=compute
 jobs=(tests/system/runner/*.test.mjs tests/bench/overload/report.test.mjs)
 ! wants wordings || builds=(release)
-packages=(gcc libc6-dev pkgconf check)
+packages=(libc6-dev pkgconf check)
 node_modules=(client tests tests/lint/manual)
 
 run() {

@@ -41,12 +41,11 @@ install_requirements() {
     mapfile -t list < <(declared packages "$@")
     presets=$(declared builds "$@" | grep -vx client)
     [ -z "$presets" ] || list+=("${BUILD_PACKAGES[@]}" check)
-    [ -z "$(declared node_modules "$@")" ] || list+=(nodejs npm ca-certificates)
+    [ -z "$(declared node_modules "$@")" ] || list+=(nodejs ca-certificates)
     [[ " ${list[*]} " != *" nodejs "* ]] || list+=(node-markdown-it) # for tests/support/markdown.mjs
-    install_missing "${list[@]}" || return 1
     [[ " ${list[*]} " != *" nodejs "* ]] || require_node || return 1
-    [ -z "$presets" ] || require_version cmake 3.25 || return 1
-    install_into_tree "$@"
+    [ -z "$presets" ] || require_cmake || return 1
+    install_missing "${list[@]}" && install_into_tree "$@"
 }
 
 # install_into_tree SUITE…: their servers and npm packages, side by side, since each keeps only one core busy.
@@ -54,7 +53,6 @@ install_into_tree() {
     local list npm_pid='' status=0
     mapfile -t list < <(declared node_modules "$@")
     if [ ${#list[@]} -gt 0 ]; then
-        use_modern_node || return 1 # in this shell, because it changes PATH
         install_node_modules "${list[@]}" &
         npm_pid=$!
     fi

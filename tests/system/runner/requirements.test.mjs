@@ -17,7 +17,7 @@ function runWith(programs, script) {
 }
 
 for (const command of ['deploy/demo', 'tests/run loopback']) {
-  for (const [program, version] of [['node', '12.22.9'], ['node', '8.17.0'], ['cmake', '3.9.6']]) {
+  for (const [program, version] of [['node', '24.21.0'], ['node', '8.17.0'], ['cmake', '4.3.4'], ['cmake', '3.9.6']]) {
     test(`${command} names ${program} ${version} as too old`, () => {
       const { status, stderr } = runWith({ [program]: `echo v${version}` }, `NO_INSTALL=1 ${command}`);
       assert.equal(status, 1);
@@ -63,7 +63,6 @@ test('nothing is installed where node-llhttp has the C files', () => {
 function installBesideServer({ npmStatus, unpackStatus }) {
   return runWith({}, `logs=none; . tests/support/runner/suites.sh
     declared() { echo one; }
-    use_modern_node() { true; }
     install_node_modules() { sleep 0.2; echo installed; return ${npmStatus}; }
     tests/support/unpack() { return ${unpackStatus}; }
     install_into_tree suite; echo "status $?"`).stdout;

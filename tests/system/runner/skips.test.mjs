@@ -68,14 +68,15 @@ test('a skip hides no failure of its suite', () => {
   assert.equal(total, '0 passed, 2 failed, 0 skipped');
 });
 
-test("only the hosted workflow's list allows Traefik and Consul to be missing", () => {
+test('only a further list allows Traefik and Consul to be missing', () => {
   const files = {
     'cluster.sh': skipping('traefik: traefik is not installed', 'consul: consul is not installed'),
     'compose.sh': skipping('no container engine'),
+    'list.txt': '# Debian has neither.\n*cluster: *: traefik is not installed\n*cluster: *: consul is not installed\n',
   };
   assert.equal(runCi(files).total, '0 passed, 2 failed, 1 skipped');
-  assert.equal(runCi(files, ['all', '--allowed-skips', `${process.cwd()}/.github/allowed-skips.txt`]).total, '0 passed, 0 failed, 3 skipped');
-  assert.equal(runCi({ 'long/cluster.sh': files['cluster.sh'] }, ['long', '--allowed-skips', `${process.cwd()}/.github/allowed-skips.txt`]).status, 0);
+  assert.equal(runCi(files, ALLOWING).total, '0 passed, 0 failed, 3 skipped');
+  assert.equal(runCi({ 'long/cluster.sh': files['cluster.sh'], 'list.txt': files['list.txt'] }, ['long', ...ALLOWING.slice(1)]).status, 0);
 });
 
 test('the tests that --only leaves out are no skips', () => {
