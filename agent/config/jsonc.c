@@ -49,6 +49,7 @@ static bool blank_comment(struct scanner *scanner)
     for (const char *stop = found != NULL ? found + strlen(closer) : scanner->end;
          scanner->at < stop; scanner->at++)
         if (((unsigned char)*scanner->at & 0xc0) != 0x80)
+            /* NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): `out` is as long as the text */
             *scanner->out++ = *scanner->at == '\n' ? '\n' : ' ';
     return true;
 }

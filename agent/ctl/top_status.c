@@ -211,6 +211,7 @@ static struct view whole_view(const json_t *status)
     {
         json_array_foreach(json_object_get(group, "gateways"), k, gateway)
         {
+            /* NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): counted above */
             view.rows[view.rows_shown++] =
                 (struct row){group, gateway, trouble_of(group, gateway), i, k};
         }

@@ -48,4 +48,5 @@ void glbp_relay_begin(struct glbp_group *group)
     msg->relayed_len = (size_t)len;
     msg->hops = 0;
     glbp_relay_forward(group);
+    msg->relayed = nullptr; /* `hello` ends with this call */
 }

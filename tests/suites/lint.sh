@@ -3,7 +3,7 @@ phase=compute
 urgent=yes
 jobs=(quick tidy tidy-changed cppcheck cppcheck-changed)
 builds=(release)
-packages=(clang-format-22 clang-tidy-22 shellcheck)
+packages=(clang-22 clang-format-22 clang-tidy-22 shellcheck)
 ! wants cppcheck cppcheck-changed || packages+=(cppcheck)
 node_modules=(tests/lint tests/lint/manual)
 

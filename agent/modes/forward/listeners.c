@@ -137,6 +137,7 @@ static bool has_socket(pid_t pid, ino_t inode)
     bool found = false;
     for (const struct dirent *entry; !found && (entry = readdir(descriptors)) != NULL;) {
         char target[PATH_SIZE];
+        /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): an open directory has an fd */
         found = readlinkat(dirfd(descriptors), entry->d_name, target, sizeof(target)) == len &&
                 memcmp(target, wanted, (size_t)len) == 0;
     }

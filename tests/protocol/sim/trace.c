@@ -18,7 +18,6 @@ static void put(struct trace_line *line, const char *format, ...)
     size_t room = line->cap - line->len;
     va_list args;
     va_start(args, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is, one line above */
     int n = vsnprintf(line->buf + line->len, room, format, args);
     va_end(args);
     if (n > 0)
