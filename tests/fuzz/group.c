@@ -135,8 +135,10 @@ static void malformed_datagram(struct fuzz_world *world)
         deliver(world, world->in.at - raw, raw);
         return;
     }
-    for (; raw > 64 && world->last_len > 0; raw = 0)
-        world->last[fuzz_u16(&world->in) % world->last_len] ^= fuzz_u8(&world->in);
+    if (raw > 64 && world->last_len > 0) {
+        uint8_t bits = fuzz_u8(&world->in);
+        world->last[fuzz_u16(&world->in) % world->last_len] ^= bits;
+    }
     deliver(world, world->last, world->last_len);
 }
 
@@ -199,9 +201,16 @@ static void reload(struct fuzz_world *world)
     FUZZ_REQUIRE(fuzz_step(world, &in) == 0);
 }
 
+/* Each draw has its own statement, because compilers evaluate operands in different orders. */
+static uint64_t draw_duration_ms(struct fuzz_world *world, uint32_t shifts)
+{
+    uint64_t base_ms = fuzz_u16(&world->in);
+    return base_ms << fuzz_below(&world->in, shifts);
+}
+
 static void clock_jump(struct fuzz_world *world)
 {
-    uint64_t by_ms = (uint64_t)fuzz_u16(&world->in) << fuzz_below(&world->in, 24);
+    uint64_t by_ms = draw_duration_ms(world, 24);
     if (fuzz_below(&world->in, 2) == 0)
         world->now.wall_ms += by_ms;
     else
@@ -219,7 +228,7 @@ static void next_action(struct fuzz_world *world)
     else if (which < 9)
         run(world, fuzz_u8(&world->in));
     else if (which < 10) /* a stall */
-        run(world, (uint64_t)fuzz_u16(&world->in) << fuzz_below(&world->in, 16));
+        run(world, draw_duration_ms(world, 16));
     else if (which < 12)
         wait_until(world, world->now.mono_ms + fuzz_u16(&world->in));
     else if (which < 23)

@@ -282,7 +282,9 @@ size_t fuzz_peer_datagram(struct fuzz_world *world, uint8_t *payload)
         n = glbp_message_pack(&msg, payload, GLBP_PAYLOAD_MAX);
     size_t len = n > 0 ? (size_t)n : 0;
     for (uint32_t flips = (how & 0x70) == 0x70 ? fuzz_below(&world->in, 5) : 0;
-         flips > 0 && len > 0; flips--)
-        payload[fuzz_u16(&world->in) % len] = fuzz_u8(&world->in);
+         flips > 0 && len > 0; flips--) {
+        size_t at = fuzz_u16(&world->in) % len;
+        payload[at] = fuzz_u8(&world->in);
+    }
     return len;
 }
