@@ -1,10 +1,13 @@
 // The browser's session where localStorage is full, turned off or cleared.
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createGlbp, type GlbpOptions } from '../src/index.js'
 import { cluster, fakePage, World } from './world.js'
 
+// In Node, the client treats a getter `localStorage` as Node's own, and does not call it.
+beforeEach(() => void vi.stubGlobal('navigator', { userAgent: 'Mozilla/5.0' }))
 afterEach(() => {
   vi.useRealTimers()
+  vi.unstubAllGlobals()
   Reflect.deleteProperty(globalThis, 'localStorage')
 })
 
