@@ -1,9 +1,12 @@
-// @vitest-environment happy-dom
 // A failed import, as Vite and browsers report it. tests/system/browser has the real ones.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { download } from '../src/lazy/download.js'
+
+// Unlike a browser, happy-dom calls `window.dispatchEvent` again for each phase of an event, so the client would delay it for ever.
+vi.stubGlobal('window', new EventTarget())
+vi.stubGlobal('location', new URL('http://page'))
 
 const reload = vi.fn()
 // The app's listener comes first, as in an inline script.
