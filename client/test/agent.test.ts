@@ -4,52 +4,12 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { EventSource } from 'eventsource'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { createGlbp, type GlbpOptions } from '../src/index.js'
 
 // Against a real agent: GLBPD=build/release/bin/glbpd npx vitest run test/agent.test.ts
 const { GLBPD } = process.env
-
-/** What of an EventSource the client uses, on fetch: Node 20 has none. */
-class NodeEvents extends EventTarget {
-  readyState = 0
-  readonly #abort = new AbortController()
-
-  constructor(url: string) {
-    super()
-    void this.#read(url).catch(() => undefined).then(() => this.#fail())
-  }
-
-  async #read(url: string): Promise<void> {
-    const { body, ok } = await fetch(url, { headers: { Accept: 'text/event-stream' }, signal: this.#abort.signal })
-    if (!ok) return
-    this.readyState = 1
-    let text = ''
-    const decoder = new TextDecoder()
-    for await (const part of body as unknown as AsyncIterable<Uint8Array>) {
-      const blocks = (text + decoder.decode(part, { stream: true })).split('\n\n')
-      text = blocks.pop()!
-      for (const block of blocks) this.#dispatch(block)
-    }
-  }
-
-  #dispatch(block: string): void {
-    const field = (name: string) => block.split('\n').find((line) => line.startsWith(`${name}: `))?.slice(name.length + 2)
-    const data = field('data')
-    if (data) this.dispatchEvent(Object.assign(new Event(field('event') ?? 'message'), { data }))
-  }
-
-  #fail(): void {
-    if (this.readyState === 2) return
-    this.readyState = 2
-    this.dispatchEvent(new Event('error'))
-  }
-
-  close(): void {
-    this.readyState = 2
-    this.#abort.abort()
-  }
-}
 
 /** A certificate for the agent, which only this process trusts. */
 function makeTls(folder: string) {
@@ -93,7 +53,7 @@ describe.skipIf(!GLBPD).each(['http', 'https'])('a real agent that speaks %s', (
   })
 
   it.each(['events', 'long-poll'] as const)('its news come by %s long before the next poll', async (follow) => {
-    const env: GlbpOptions['env'] = { events: (stream) => new NodeEvents(stream) as unknown as EventSource, warn: () => undefined }
+    const env: GlbpOptions['env'] = { events: (stream) => new EventSource(stream), warn: () => undefined }
     const glbp = createGlbp({ agents: [url], follow, storageKey: false, env })
     glbp.start()
     try {

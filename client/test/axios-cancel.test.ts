@@ -54,9 +54,7 @@ for (const adapter of ['http', 'fetch'] as const) {
     for (const reason of [undefined, timeoutReason(), new Error('left the page'), 'superseded']) {
       const own = await abortOnArrival(site, { adapter, baseURL: site.urls[0]! }, reason)
       expect(own).toMatchObject({ isCancel: true })
-      // The fetch adapter takes its message from the reason, which Node 20's AbortSignal.any passes on too late for the attempt.
-      const expected = { ...own, ...(adapter === 'fetch' && { message: expect.any(String) as unknown }) }
-      expect(await abortOnArrival(site, { adapter: glbpAdapter(site.client(), { adapter }) }, reason)).toEqual(expected)
+      expect(await abortOnArrival(site, { adapter: glbpAdapter(site.client(), { adapter }) }, reason)).toEqual(own)
     }
   })
 

@@ -103,7 +103,7 @@ export class RequestBody {
     return copy
   }
 
-  /** Reads the body once, and resolves with null if it is empty. A Blob is preferred, because Node 20 cannot send bytes again after a 307. */
+  /** Reads the body once, and resolves with null if it is empty. */
   read(): Promise<BodyInit | null> {
     const stream = this.isUrgent && this.#request.body
     return (this.#content ??= stream ? readBytes(stream) : this.#request.blob().then((blob) => (blob.size ? blob : null)))
