@@ -1,6 +1,8 @@
 // The oldest supported browsers. esbuild lowers the syntax for them, and `findNewerApis` checks the APIs against MDN's data.
 import { createRequire } from 'node:module'
-import ts from 'typescript'
+import * as ts from 'typescript/ast'
+
+/** @import { Program } from 'typescript/sync' */
 
 /** @type {import('@mdn/browser-compat-data').CompatData} */
 const compat = createRequire(import.meta.url)('@mdn/browser-compat-data')
@@ -13,22 +15,22 @@ const OPTIONAL = new Set(['AbortSignal.any', 'AbortSignal.reason', 'BroadcastCha
 
 /**
  * The name of the platform's API that an identifier refers to, such as `['Object', 'hasOwn']`.
- * @param {ts.Program} program
+ * @param {Program} program
  * @param {ts.Identifier} node
  * @returns {string[]} empty for other identifiers
  */
 function apiOf(program, node) {
-  const checker = program.getTypeChecker()
+  const { checker } = program.getProject()
   const { parent } = node
   const isProperty = ts.isPropertyAccessExpression(parent) && parent.name === node
   const isBinding = ts.isBindingElement(parent) && ts.isObjectBindingPattern(parent.parent) && (parent.propertyName ?? parent.name) === node
   const owner = (isProperty || isBinding) && checker.getApparentType(checker.getTypeAtLocation(isProperty ? parent.expression : parent.parent).getNonNullableType())
   const symbol = owner ? owner.getProperty(node.text) : checker.getSymbolAtLocation(node)
-  const declaration = symbol?.declarations?.find((one) => program.isSourceFileDefaultLibrary(one.getSourceFile()))
+  const declaration = symbol?.declarations.find(({ path }) => program.getSourceFileMetadataByPath(path)?.isDefaultLibrary)?.resolve()
   if (!declaration) return []
-  if (!owner || owner.symbol?.name === 'globalThis') return [node.text]
+  if (!owner || owner.getSymbol()?.name === 'globalThis') return [node.text]
   // Static members of DOM classes belong to an anonymous type, whose parent is the variable.
-  const names = [owner.symbol?.name, declaration.parent.name?.text, declaration.parent.parent?.name?.text]
+  const names = [owner.getSymbol()?.name, declaration.parent.name?.text, declaration.parent.parent?.name?.text]
     .map((name = '') => name.replace(/^Readonly|Constructor$/, '').replace(/^\w+\d+Array$/, 'TypedArray'))
   return names.map((name) => [name, node.text]).find(supportOf) ?? []
 }
@@ -55,7 +57,7 @@ function lacking(api) {
 }
 
 /**
- * @param {ts.Program} program
+ * @param {Program} program
  * @param {string[]} files those that run in browsers
  * @returns {string[]} one message per use of an API that is too new
  */
@@ -72,7 +74,7 @@ export function findNewerApis(program, files) {
       problems.push(`${source.fileName}:${line + 1}: ${api.join('.')} is missing in ${browsers.join(', ')}: `
         + 'avoid it, or test for it and add it to OPTIONAL in browsers.mjs')
     }
-    ts.forEachChild(node, visit)
+    node.forEachChild(visit)
   }
   for (const file of files) visit(program.getSourceFile(file))
   return problems

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Client } from '../src/client.js'
 import { createGlbp } from '../src/index.js'
@@ -143,11 +143,11 @@ it('picks reuse the order of the gateways', () => {
   expect(choice.ranking.ranked()).toBe(order)
 })
 
-it('properties: there is always a pick; those without weight come after the well, then those that fail, the dead at last', () => {
+it('properties: there is always a pick; those without weight come after the well, then those that fail, the dead at last', async () => {
   const one = fc.record({
     weight: fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 65_535 })), failures: fc.nat(2), lost: fc.boolean(),
   })
-  fc.assert(fc.property(fc.array(one, { minLength: 1, maxLength: 16 }), fc.nat(), (states, seed) => {
+  await fc.assert(fc.property(fc.array(one, { minLength: 1, maxLength: 16 }), fc.nat(), (states, seed) => {
     const { home, registry } = setUp(pool({ weights: states.map(({ weight }) => weight) }), seed)
     registry.list.forEach((health, k) => Object.assign(health, { suspected: states[k]!.failures > 0, health: states[k]!.lost ? 'dead' : 'healthy' }))
     const place = ({ weight, failures, lost }: (typeof states)[0]) => (lost ? 4 : failures ? 2 : 0) + (weight ? 0 : 1)

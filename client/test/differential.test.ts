@@ -1,5 +1,5 @@
 // Random requests go through fetch and through the client to real gateways with one store. SEED=7 runs another series.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { GlbpError } from '../src/index.js'
 import { siteTest, sleep, until, type Handler } from './support/servers.js'
 
@@ -37,8 +37,8 @@ const operation = fc.record({
   redirectMode: mostly('follow', 'manual', 'error'),
   signal: mostly('none', 'unused', 'before', 'waiting', 'reading'),
   delayMs: mostly(0, 5, 20, 50, 150, 650),
-// fetch cannot redirect a stream, nor bytes in Node 20. The client can if they come in a Request, which it buffers.
-}).filter(({ redirect, body }) => !redirect || !['stream', 'bytes'].includes(body))
+// fetch cannot redirect a stream. The client can if it comes in a Request, which it buffers.
+}).filter(({ redirect, body }) => !redirect || body !== 'stream')
 type Operation = typeof operation extends fc.Arbitrary<infer T> ? T : never
 
 /** One side of the comparison. */
@@ -108,14 +108,16 @@ const hasBody = ({ method, bodyOnRead }: Operation) => bodyOnRead || !['GET', 'H
 
 /** The documented retry: one more attempt after a network error, 502, 503 or 504, if the request may be sent twice. */
 function isRetried(one: Operation) {
-  const repeatable = (one.keyed || !['POST', 'PATCH'].includes(one.method)) && !(hasBody(one) && one.body === 'stream')
+  // The client buffers the body of a Request, so it can send that stream again.
+  const isStreamed = hasBody(one) && one.body === 'stream' && one.input !== 'Request'
+  const repeatable = (one.keyed || !['POST', 'PATCH'].includes(one.method)) && !isStreamed
   if (!repeatable || one.signal === 'waiting') return false
   return one.redirect && one.redirectMode !== 'follow' ? one.redirectMode === 'error' : RETRIED.includes(one.status)
 }
 
 for (const seed of SEEDS) {
   siteTest(`seed ${seed}: results and store equal those of fetch`, async (site, expect) => {
-    const operations = fc.sample(operation, { seed, numRuns: 100, unbiased: true })
+    const operations = await fc.sample(operation, { seed, numRuns: 100, plugins: [fc.unbiased()] })
     const [control, subject] = [new Run(operations), new Run(operations)]
     await site.gateways(3, (call) => (call.request.url!.startsWith('/control') ? control : subject).serve(call))
     // On a busy machine, a probe that times out would cause a copy.

@@ -1,7 +1,7 @@
 // Libraries that were written for the errors of fetch, with real connections.
 import axios from 'axios'
 import isNetworkError from 'is-network-error'
-import ky, { NetworkError } from 'ky-2'
+import ky, { NetworkError } from 'ky'
 import pRetry from 'p-retry'
 import { glbpAdapter } from '../src/axios/index.js'
 import { createGlbp, GlbpError, isGlbpError } from '../src/index.js'

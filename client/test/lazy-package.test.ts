@@ -4,9 +4,10 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
-import ts from 'typescript'
+import { ModuleKind } from 'typescript/sync'
 import { build, type Rollup } from 'vite'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { checkTypes } from './support/compiler.js'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 let app = ''
@@ -71,8 +72,7 @@ it('an app that imports only the lazy entries has all types', () => {
     export const status: Status = (useGLBP() satisfies UseGlbp).status.value
     // @ts-expect-error: the options are typed
     createGlbp({ gateways: 1 })`)
-  const program = ts.createProgram([file], { module: ts.ModuleKind.NodeNext, strict: true, skipLibCheck: true, types: [] })
-  expect(ts.getPreEmitDiagnostics(program).map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, ' '))).toEqual([])
+  expect(checkTypes([file], { module: ModuleKind.NodeNext, strict: true, skipLibCheck: true, types: [] })).toEqual([])
 })
 
 describe('on a server', () => {

@@ -163,7 +163,7 @@ describe('with changed globals', () => {
       seen.push(`${request.headers.get('X-A')} ${await request.text()}`)
       return seen.length % 2 ? HttpResponse.error() : HttpResponse.text('mocked')
     }))
-    server.listen({ onUnhandledRequest: 'bypass' })
+    server.listen({ onUnhandledFrame: 'bypass' })
     try {
       const init = { method: 'PUT', headers: { 'X-A': '1' }, body: 'order' }
       expect([await text(glbp.fetch('/api', init)), await text(glbp.fetch(new Request(`${site.urls[0]}/api`, init)))]).toEqual(['mocked', 'mocked'])

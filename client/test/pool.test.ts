@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { Acceptor, compareStamps, holdMs, refreshMs } from '../src/pool/accept.js'
@@ -65,13 +65,13 @@ describe('parsePool', () => {
     expect(labels(JSON.parse('{"__proto__": "x"}'))).toEqual(JSON.parse('{"__proto__": "x"}'))
   })
 
-  it('never gives anything but finite numbers and vetted urls, whatever comes', () => {
+  it('never gives anything but finite numbers and vetted urls, whatever comes', async () => {
     const number = fc.oneof(fc.double(), fc.integer(), fc.constant(null), fc.string())
     const entry = fc.record({ slot: number, url: fc.oneof(fc.webUrl(), fc.string()), weight: number, latency: number,
       alive: fc.anything(), state: fc.anything() }, { requiredKeys: [] })
     const any = fc.record({ term: number, version: number, avg: fc.anything(), refresh_ms: number, hold_ms: number,
       gateways: fc.array(fc.oneof(entry, fc.anything())), agents: fc.anything() }, { requiredKeys: [] })
-    fc.assert(fc.property(any, (value) => {
+    await fc.assert(fc.property(any, (value) => {
       let parsed
       try {
         parsed = parsePool(value, {})
@@ -161,8 +161,8 @@ describe('which table is kept', () => {
     acceptor.poll([at(5)], 0)
     for (let k = 1; k < 20; k++) expect(acceptor.poll([at(1), ...(k % 3 ? [] : [at(5)])], k * 5000)).toBeUndefined()
   })
-  it('is never lower than the greatest stamp served, when all are equal otherwise', () => {
-    fc.assert(fc.property(fc.array(fc.array(fc.nat(9), { minLength: 1, maxLength: 3 }), { minLength: 1 }), (polls) => {
+  it('is never lower than the greatest stamp served, when all are equal otherwise', async () => {
+    await fc.assert(fc.property(fc.array(fc.array(fc.nat(9), { minLength: 1, maxLength: 3 }), { minLength: 1 }), (polls) => {
       const acceptor = new Acceptor()
       polls.forEach((served, k) => acceptor.poll(served.map((version) => at(version)), k * 5000))
       expect(acceptor.kept!.version).toBeGreaterThanOrEqual(Math.max(...polls.at(-1)!))

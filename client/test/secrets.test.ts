@@ -1,7 +1,7 @@
 // No warning, error or event repeats a password or a query of the app. live-tokens.test.ts has the cases of a path function.
 import axios, { type AxiosError } from 'axios'
-import ky from 'ky'
-import ky2 from 'ky-2'
+import ky2 from 'ky'
+import ky1 from 'ky-1'
 import { ofetch } from 'ofetch'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { glbpAdapter } from '../src/axios/index.js'
@@ -72,7 +72,7 @@ describe.each(['?key=secret', '?name=a b&key=secret', '?filter={"a": "b"}&key=se
     it.each<[string, () => Promise<unknown>, string]>([
       ['ofetch', () => ofetch.create({}, { fetch })(url), '[GET] "http://g1/token": 401 Unauthorized'],
       ['ofetch without a network', () => ofetch.create({}, { fetch: offline })(url), '[GET] "http://g1/token": <no response> Failed to fetch'],
-      ['ky 1', () => ky(url, { fetch }), 'Request failed with status code 401 Unauthorized: GET http://g1/token'],
+      ['ky 1', () => ky1(url, { fetch }), 'Request failed with status code 401 Unauthorized: GET http://g1/token'],
       ['ky 2', () => ky2(url, { fetch }), 'Request failed with status code 401 Unauthorized: GET http://g1/token'],
       ['axios', () => axios.get(url, { adapter: 'fetch', env: { fetch } }), 'Request failed with status code 401'],
       ['an error with `status`', throwing(`no response for ${url}: 401`, { status: 401 }), 'no response for http://g1/token: 401'],

@@ -1,29 +1,29 @@
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import ts from 'typescript'
+import { API, ModuleKind, ModuleResolutionKind, ScriptTarget, type RawCompilerOptions } from 'typescript/sync'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { manual } from './readme.js'
+import { checkTypes } from './support/compiler.js'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 let folder = ''
 
 /** Compiles `files` as strict modules that have the package's own declarations. @returns what is wrong with them. */
-function problems(files: Record<string, string>, more: ts.CompilerOptions): string[] {
+function problems(files: Record<string, string>, more: RawCompilerOptions): string[] {
   const where = mkdtempSync(join(folder, 'project-'))
   writeFileSync(join(where, 'package.json'), '{"type": "module"}')
   const names = Object.entries(files).map(([name, text]) => {
     writeFileSync(join(where, name), text)
     return join(where, name)
   })
-  const program = ts.createProgram(names, {
-    target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext, moduleResolution: ts.ModuleResolutionKind.NodeNext,
+  return checkTypes(names, {
+    target: ScriptTarget.ES2022, module: ModuleKind.NodeNext, moduleResolution: ModuleResolutionKind.NodeNext,
     strict: true, noEmit: true, types: ['node'], typeRoots: [join(ROOT, 'node_modules/@types')],
     ...more,
   })
-  return ts.getPreEmitDiagnostics(program)
-    .filter(({ file }) => !file || file.fileName.startsWith(folder))
-    .map(({ file, messageText }) => `${file?.fileName.slice(folder.length)}: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`)
+    .filter(({ file }) => !file || file.startsWith(folder))
+    .map(({ file, text }) => `${file?.slice(folder.length)}: ${text}`)
 }
 
 beforeAll(() => {
@@ -33,10 +33,10 @@ beforeAll(() => {
   const own = join(folder, 'node_modules/glbp-client')
   mkdirSync(own, { recursive: true })
   for (const name of ['package.json', 'virtual.d.ts']) cpSync(join(ROOT, name), join(own, name))
-  const { options, fileNames } = ts.parseJsonConfigFileContent(
-    ts.readConfigFile(join(ROOT, 'tsconfig.build.json'), ts.sys.readFile).config, ts.sys, ROOT)
+  using api = new API()
+  const { options, fileNames } = api.parseConfigFile(join(ROOT, 'tsconfig.build.json'))
   const outDir = join(own, 'dist')
-  const { emitSkipped } = ts.createProgram(fileNames, { ...options, outDir, emitDeclarationOnly: true }).emit()
+  const { emitSkipped } = api.createProgram(fileNames, { ...options, outDir, emitDeclarationOnly: true }).emit()
   expect(emitSkipped).toBe(false)
 })
 afterAll(() => rmSync(folder, { recursive: true }))
