@@ -117,7 +117,7 @@ function isRetried(one: Operation) {
 
 for (const seed of SEEDS) {
   siteTest(`seed ${seed}: results and store equal those of fetch`, async (site, expect) => {
-    const operations = await fc.sample(operation, { seed, numRuns: 100, plugins: [fc.unbiased()] })
+    const operations = await fc.sample<Operation>(operation, { seed, numRuns: 100, plugins: [fc.unbiased()] })
     const [control, subject] = [new Run(operations), new Run(operations)]
     await site.gateways(3, (call) => (call.request.url!.startsWith('/control') ? control : subject).serve(call))
     // On a busy machine, a probe that times out would cause a copy.
