@@ -157,10 +157,15 @@ describe('instrumentation', SIDE_BY_SIDE, () => {
 
     test(`OpenTelemetry, started ${when} the call, has one span for each of the app's requests`, async (t) => {
       const gateway = await startWith(t, `import { createRequire } from 'node:module'
+        import * as api from '@opentelemetry/api'
+        import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks'
+        import { W3CTraceContextPropagator } from '@opentelemetry/core'
         import { HttpInstrumentation } from '@opentelemetry/instrumentation-http'
-        import { NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
+        import { SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace'
         const print = (spans, done) => done({ code: 0 }, spans.forEach((span) => console.log('span', span.spanContext().traceId)))
-        new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor({ export: print })] }).register()
+        api.context.setGlobalContextManager(new AsyncLocalStorageContextManager())
+        api.propagation.setGlobalPropagator(new W3CTraceContextPropagator())
+        api.trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter: { export: print } })] }))
         new HttpInstrumentation()
         createRequire(import.meta.url)('http')`, APPS.Express(`import { trace } from '@opentelemetry/api'
         app.get('/trace', (request, response) => response.send(trace.getActiveSpan()?.spanContext().traceId))`));
