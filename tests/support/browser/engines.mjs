@@ -31,22 +31,22 @@ async function withPuppeteer(options) {
 }
 
 /** The options that start Chromium through a command such as nsenter. Its debugging port would be out of reach, so it gets a pipe. */
-const startedBy = ([program, ...args], flags) => ({
+const startedBy = async ([program, ...args], flags) => ({
   executablePath: onPath(program),
-  args: [...args, 'chromium', ...puppeteer.defaultArgs({ args: flags })],
+  args: [...args, 'chromium', ...await puppeteer.defaultArgs({ args: flags })],
   ignoreDefaultArgs: true,
   pipe: true,
 });
 
 /** `prefix` is an optional command that starts the browser in another network. With `profile`, a folder, its cache and storage outlast it. */
-export function launchChromium(prefix, profile) {
+export async function launchChromium(prefix, profile) {
   const home = mkdtempSync(join(HOME, 'chromium-'));
   trustCa(join(home, '.pki/nssdb'));
   const args = ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update',
     ...(process.getuid() === 0 ? ['--no-sandbox'] : []), ...(profile ? [`--user-data-dir=${profile}`] : [])];
   return withPuppeteer({
     env: { ...process.env, HOME: home },
-    ...(prefix ? startedBy(prefix, args) : { executablePath: onPath('chromium'), args }),
+    ...(prefix ? await startedBy(prefix, args) : { executablePath: onPath('chromium'), args }),
   });
 }
 
