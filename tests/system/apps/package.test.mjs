@@ -73,8 +73,15 @@ test('Jest loads it without configuration, in Node and in jsdom', async () => {
   assert.equal(JSON.parse(await run(dir, tool('jest'), '--runInBand', '--json')).numPassedTests, 2);
 });
 
-for (const [moduleResolution, module] of Object.entries({ node: 'commonjs', node16: 'node16', bundler: 'esnext' })) {
-  test(`TypeScript finds the types with moduleResolution ${moduleResolution}`, async () => {
+// TypeScript 7 has no `moduleResolution: node`, which older apps still use.
+for (const [compiler, moduleResolution, module] of [
+  ['typescript', 'node16', 'node16'],
+  ['typescript', 'bundler', 'esnext'],
+  ['typescript-5.9', 'node', 'commonjs'],
+  ['typescript-5.9', 'node16', 'node16'],
+  ['typescript-5.9', 'bundler', 'esnext'],
+]) {
+  test(`${compiler} finds the types with moduleResolution ${moduleResolution}`, async () => {
     const compilerOptions = { moduleResolution, module, target: 'es2020', types: [], strict: true, esModuleInterop: true, skipLibCheck: true };
     const dir = folder({
       'package.json': '{}',
@@ -95,7 +102,8 @@ for (const [moduleResolution, module] of Object.entries({ node: 'commonjs', node
         // @ts-expect-error: the options are typed
         createGlbp({ gateways: 1 });`,
     });
-    assert.equal(await run(dir, tool('tsc'), '--noEmit'), '');
+    // Both packages provide `tsc`, so the link in node_modules/.bin could lead to either.
+    assert.equal(await run(dir, join(PROJECT, 'node_modules', compiler, 'bin/tsc'), '--noEmit'), '');
   });
 }
 
