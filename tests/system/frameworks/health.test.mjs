@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { basename, join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { sleep } from '../../support/cluster/sh.mjs';
 import { assertExitsAfterDrain, TAKE_ORDER } from '../../support/drained-exit.mjs';
 import { assertFollowsHealth, section, SITE_AND_READY, startAgent, startGateway } from '../../support/health-route.mjs';
 import { until } from '../../support/wait.mjs';
@@ -42,6 +43,8 @@ test('Next with trailingSlash', async (suite) => {
     const gateway = await start(t);
     // Next listens before it runs register().
     await until('the route is there', async () => (await fetch(`${gateway.url}/health`, { redirect: 'manual' })).ok);
+    // That request's run of ready() is shared for 200 ms. Probes within that time would cause no run of their own.
+    await sleep(250);
     await assertFollowsHealth(t, gateway);
   });
 
