@@ -134,7 +134,7 @@ static void redirect_to(const char *line, struct server *elsewhere)
 START_TEST(no_redirect_is_followed)
 {
     static const char *const lines[] = {"301 Moved", "302 Found", "307 Temporary", "308 Permanent"};
-    struct server elsewhere;
+    static struct server elsewhere;
     redirect_to(lines[_i], &elsewhere);
     fixture_add_http(0, "health", server.port);
     fixture_start();
@@ -151,7 +151,7 @@ START_TEST(redirect_status_can_be_expected)
     struct glbp_check_config *config = fixture_add_http(0, "health", server.port);
     config->expect = expect;
     config->expect_n = 2;
-    struct server elsewhere;
+    static struct server elsewhere;
     redirect_to("301 Moved", &elsewhere);
     fixture_start();
     fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
@@ -325,7 +325,7 @@ END_TEST
 
 START_TEST(proxy_variables_are_ignored)
 {
-    struct server proxy;
+    static struct server proxy;
     server_open(&proxy, &fixture.loop);
     proxy.head = SERVER_OK_HEAD;
     ck_assert_int_eq(setenv("http_proxy", fixture_url(proxy.port, ""), 1), 0);

@@ -43,7 +43,7 @@ static void touch(void)
 
 START_TEST(tcp_is_up_while_port_accepts)
 {
-    struct server server;
+    static struct server server;
     server_open(&server, &fixture.loop);
     char target[64];
     snprintf(target, sizeof(target), "tcp://127.0.0.1:%u", server.port);
@@ -63,7 +63,7 @@ END_TEST
 
 START_TEST(tcp_resolves_host_name)
 {
-    struct server server;
+    static struct server server;
     server_open(&server, &fixture.loop);
     char target[64];
     snprintf(target, sizeof(target), "tcp://bff.test:%u", server.port);
@@ -90,7 +90,7 @@ END_TEST
 
 START_TEST(http_over_a_unix_socket)
 {
-    struct server server;
+    static struct server server;
     server_open_unix(&server, &fixture.loop, path);
     server.head = SERVER_OK_HEAD;
     fixture_add(0, "health", GLBP_CHECK_HTTP, "http://bff/health")->unix_path = path;
@@ -106,7 +106,7 @@ END_TEST
 
 START_TEST(forbidden_unix_socket_is_a_fault_of_its_own)
 {
-    struct server server;
+    static struct server server;
     server_open_unix(&server, &fixture.loop, path);
     ck_assert_int_eq(chmod(path, 0), 0);
     uid_t user = geteuid();
@@ -154,7 +154,7 @@ END_TEST
 
 START_TEST(decrements_add_up_per_group)
 {
-    struct server server;
+    static struct server server;
     server_open(&server, &fixture.loop);
     server.head = SERVER_OK_HEAD;
     touch();
@@ -206,7 +206,7 @@ static rlim_t limit_descriptors(rlim_t n)
 
 START_TEST(descriptor_exhaustion_keeps_verdict)
 {
-    struct server server;
+    static struct server server;
     char *argv[] = {(char[]){"/bin/true"}};
     unsigned runs;
     server_open(&server, &fixture.loop);
@@ -268,7 +268,7 @@ END_TEST
 
 START_TEST(checks_continue_without_memory_for_polling)
 {
-    struct server server;
+    static struct server server;
     server_open(&server, &fixture.loop);
     server.head = SERVER_OK_HEAD;
     fixture_add_http(0, "health", server.port)->interval_ms = 20;

@@ -145,7 +145,7 @@ END_TEST
 
 START_TEST(check_reads_load_header)
 {
-    struct server server;
+    static struct server server;
     server_open(&server, &fixture.loop);
     server.head = "HTTP/1.1 200 OK\r\nEndpoint-Load-Metrics: TEXT cpu_utilization=0.91\r\n"
                   "Content-Length: 0\r\n\r\n";

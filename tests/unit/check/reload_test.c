@@ -260,7 +260,7 @@ START_TEST(changed_url_keeps_verdict_but_resets_streak)
     server.head = SERVER_503;
     fixture_until(9000, strncmp(fixture_check("health")->text, "503", 3) == 0);
 
-    struct server second;
+    static struct server second;
     server_open(&second, &fixture.loop);
     second.head = SERVER_503;
     struct glbp_check_config *check =

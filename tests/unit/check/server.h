@@ -36,6 +36,7 @@ void server_open(struct server *server, uv_loop_t *loop);
 void server_open_at(struct server *server, uv_loop_t *loop, const char *host, uint16_t port);
 /* Like server_open(), on a Unix socket. */
 void server_open_unix(struct server *server, uv_loop_t *loop, const char *path);
+/* The loop still uses `server` afterwards, until the fixture closes, so it must be static. */
 void server_close(struct server *server);
 
 /* A port on 127.0.0.1 where nobody listens. */

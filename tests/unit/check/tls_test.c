@@ -148,7 +148,7 @@ END_TEST
 
 START_TEST(tls_to_plain_http_fails)
 {
-    struct server server;
+    static struct server server;
     server_open(&server, &fixture.loop);
     server.hang_up = true;
     char text[64];
@@ -385,7 +385,7 @@ END_TEST
 
 START_TEST(handshake_that_times_out_fails_no_check)
 {
-    struct server server;
+    static struct server server;
     server_open(&server, &fixture.loop); /* it waits for an HTTP request */
     add_tls("127.0.0.1", server.port, "bff.test")->timeout_ms = 300;
     fixture_start();
