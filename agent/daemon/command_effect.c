@@ -93,7 +93,7 @@ static const char *resign_caveat(const struct glbp_agent_group *group,
 {
     const struct glbp_group_config *config = glbp_group_config(group->group);
     struct glbp_member_view member;
-    for (size_t i = 0; glbp_group_member(group->group, (struct glbp_now){}, i, &member); i++)
+    for (size_t i = 0; glbp_group_member(group->group, (struct glbp_now){0}, i, &member); i++)
         if (config->preempt && strcmp(member.node, before->standby) == 0 &&
             member.report.priority < config->priority)
             return "leadership is handed over, but will return: this node has the higher priority "

@@ -37,7 +37,7 @@ bool glbp_leader_is_probed(const struct glbp_group *group)
 {
     const char *standby = glbp_group_table(group)->head.standby;
     struct glbp_member_view member;
-    for (size_t i = 0; glbp_group_member(group, (struct glbp_now){}, i, &member); i++)
+    for (size_t i = 0; glbp_group_member(group, (struct glbp_now){0}, i, &member); i++)
         if (strcmp(member.node, standby) == 0)
             return member.report.leader_reach != 0;
     struct glbp_group_status status;
