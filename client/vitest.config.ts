@@ -27,6 +27,8 @@ export default defineConfig({
     // The clock of most tests is a fake one; a busy machine must not fail them.
     testTimeout: 300_000,
     hookTimeout: 120_000,
+    // Some tests run concurrently, so the start of one must not clear the calls that another is counting.
+    clearMocks: false,
     // Vitest's default on two cores is a single worker, which would wait for that file.
     maxWorkers: Math.max(2, availableParallelism() - 1),
     sequence: { sequencer: LongestFirst },
