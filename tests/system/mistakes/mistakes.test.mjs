@@ -73,7 +73,9 @@ const routeToHealth = ({ root }) => root.run(inHealthFile('s|proxy_pass [^;]*|pr
 const MISTAKES = [
   // ---- The network ----
   ['UDP port 3222 is closed, and the agent restarts', `systemctl stop glbpd; ${firewall('udp dport 3222')}; systemctl start glbpd`,
-    [ONE, doctorSays(/the agent of bff-3 has shut down.*; if the agent runs again, open UDP port 3222/)], [ALL, doctorSays(/allow UDP/)],
+    [ONE, doctorSays(/the agent of bff-3 has shut down.*; if the agent runs again, open UDP port 3222/)],
+    // bff-1 hears the goodbye of bff-2 only if that agent stops first.
+    [ALL, doctorSays(/the agent of bff-2 (is silent|has shut down).*open UDP port 3222/)],
     openPort('udp', /open UDP port (\d+)/)],
   ['TCP port 8008 is closed', firewall('tcp dport 8008'),
     [ONE, doctorSays(/http:\/\/10\.0\.0\.3:8008 has stopped responding to the other hosts: on that host, check the firewall/)],
