@@ -54,7 +54,9 @@ async function ask(agent, cluster, version) {
 async function follow({ name, edsClusterConfig }) {
   const { clusterNames: [source], refreshDelay } = edsClusterConfig.edsConfig.apiConfigSource;
   const agents = endpoints(clusters.find((cluster) => cluster.name === source).loadAssignment);
-  const delay = Number(refreshDelay.seconds) * 1000 + refreshDelay.nanos / 1e6;
+  const { seconds = 0, nanos = 0 } = refreshDelay;
+  const delay = Number(seconds) * 1000 + nanos / 1e6;
+  assert.ok(delay > 0, `refresh_delay is ${JSON.stringify(refreshDelay)}`);
   let version = '';
   for (let turn = 0; ; turn++) {
     const answer = await ask(agents[turn % agents.length], name, version);
