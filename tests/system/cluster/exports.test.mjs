@@ -97,7 +97,11 @@ consumerTest('while no gateway is in rotation, the exports keep those that still
   drained.ctl('drain', 'web');
   await crashed.bff.end();
   await nginxLists(tools, ['bff-1', 'bff-2']);
-  for (const host of [drained, first, second]) await host.fault({ slow_ms: 3000 });
+  // If it were the last healthy gateway, nginx would rightly use it until its next reload.
+  await drained.fault({ slow_ms: 3000 });
+  await until("the drained gateway's check to fail", async () =>
+    (await first.json('/pool/web', 8080)).gateways.find(({ id }) => id === drained.name).state === 'down');
+  for (const host of [first, second]) await host.fault({ slow_ms: 3000 });
   await until('all checks to fail', async () =>
     (await first.json('/pool/web', 8080)).gateways.every(({ state, weight }) => state === 'down' && weight === 0));
 
