@@ -123,8 +123,9 @@ export async function firstFailure({ file, right, wrong, tests: [testFile, testN
   }
   // Vitest takes a failed test for a failure of this process.
   const { exitCode } = process
-  const options = { root: CLIENT, watch: false, bail: 1, testNamePattern, reporters: [{}] }
-  const vitest = await startVitest('test', [`test/${testFile}.test.ts`], options, { plugins: [{ name: 'bug', enforce: 'pre', transform }] })
+  // With the cache, a run would get the module of an earlier one, and leave its bug to later tests.
+  const options = { root: CLIENT, fsModuleCache: false, watch: false, bail: 1, testNamePattern, reporters: [{}] }
+  const vitest = await startVitest([`test/${testFile}.test.ts`], options, { plugins: [{ name: 'bug', enforce: 'pre', transform }] })
   await vitest.close()
   process.exitCode = exitCode
   if (!isPlanted) throw new Error(`${file} no longer contains "${right}": update tested-bugs.mjs`)
