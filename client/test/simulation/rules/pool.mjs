@@ -68,10 +68,14 @@ export function* drainPushed(history) {
   }
 }
 
-/** Connections leave within 8 s after `drain --wait`, if another gateway is usable. One that arrives later leaves as quickly. */
+/**
+ * Connections leave within 8 s after `drain --wait`, if another gateway is usable. One that arrives later leaves as quickly.
+ * Exception: no pool can drain the site's own name, so a session stays there, and its connections with it.
+ */
 export function* connectionsLeave(history) {
   for (const drain of drainsOf(history)) {
-    for (const { tab, host, from, to } of history.connections.filter(({ host }) => host === drain.subject)) {
+    for (const { tab, host, isAtSite, from, to } of history.connections.filter(({ host }) => host === drain.subject)) {
+      if (isAtSite && !history.setup.sharedSessions) continue
       const start = Math.max(from, waitReturnsAt(history, drain))
       const end = start + LEAVE_MS
       const couldKnow = isVisible(history, tab, start - DRAIN_WAIT_MS, end) && !history.any(PATH_FAULTS, start - DRAIN_WAIT_MS, end)
