@@ -106,6 +106,17 @@ describe.each(RETURNS)('%s', (how) => {
     }
   })
 
+  // Other requests of a session wait for the pool in any case.
+  it('opens no socket of a session at staging, and sends no keepalive write there', async () => {
+    const user = await User.after(1, { gateways: [STATIC], sharedSessions: false })
+    expect(OLD).toContain(user.sentTo.at(-1))
+    user.replaceHosts(1000)
+    user.comeBack(how)
+    void user.glbp.socket('/live')
+    await user.send({ ...POST, keepalive: true }, 2000)
+    expect([user.callsToOld, user.world.sockets.map(({ url }) => url)]).toEqual([[], [expect.stringMatching(/new.*live/)]])
+  })
+
   it('does not fall back on staging when the new gateways crash', async () => {
     const user = await User.after(1)
     user.replaceHosts()

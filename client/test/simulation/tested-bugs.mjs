@@ -94,7 +94,7 @@ export const TESTED_BUGS = {
   writeOutOfRotation: { file: 'request/routing.ts', right: ' || this.#awaitsRotation(member)', wrong: '', tests: ['retried-writes', 'follows a failure'] },
   quarantineSlowAgent: { file: 'pool/quarantine.ts', right: 'await lateResponses', wrong: '', tests: ['quarantine', 'takes 11000 ms'] },
   quarantineSpares: { file: 'gateways/registry.ts', right: '!this.isWithheld(member) && ', wrong: '', tests: ['quarantine', 'fall back'] },
-  quarantineSession: { file: 'choice/sessions.ts', right: 'registry.isWithheld(holder)', wrong: 'false', tests: ['quarantine', 'to staging'] },
+  quarantineSession: { file: 'choice/sessions.ts', right: 'registry.isWithheld(holder)', wrong: 'false', tests: ['quarantine', 'no socket of a session'] },
   startWithTimeout: { file: 'start/warm-start.ts', right: ' || timeoutMs < TIMEOUT_MIN_MS', wrong: '', tests: ['warm-start', 'does not stand in'] },
   startAfterTrouble: { file: 'start/warm-start.ts', right: 'origin?.passesProbes && !origin.suspected && origin.successRate === 1', wrong: 'origin', tests: ['warm-start', 'avoids the origin'] },
   startAfter500: { file: 'request/transmission.ts', right: 'this.isStandIn && status === 500', wrong: 'false', tests: ['warm-start', 'is retried after'] },
