@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually, until } from '../../support/wait.mjs';
@@ -26,12 +26,14 @@ export class RunningDemo {
     this.child.stdout.on('data', (data) => { this.output += data; });
     await until(() => `the page\n${this.output}`, () => {
       assert.ok(this.child.exitCode === null && !this.output.includes('the page is not built'), this.output);
-      return fetch(PAGE).then(({ ok }) => ok, () => false);
+      // Until this demo has copied its page, a response could only be another program's.
+      return existsSync(join(this.dir, 'page')) && fetch(PAGE).then(({ ok }) => ok, () => false);
     }, START_MS);
   }
 
   async stop() {
-    this.child.kill();
+    // After a signal, `script` would give the demo only 2 s to clean up.
+    if (this.child.exitCode === null) this.type('q');
     await this.closed;
     rmSync(this.#parent, { recursive: true, force: true });
   }
