@@ -56,17 +56,19 @@ export class RunningDemo {
     return { status, ms: performance.now() - begun };
   }
 
-  /** The pool that this host's agent serves, if any. */
-  pool(node) {
-    return fetch(`http://${address(node)}:8080/pool/web`).then((response) => (response.ok ? response.json() : undefined), () => undefined);
+  /** The pool that this host's agent serves, if any. `isStale` is true for the one that a restarted agent has from its state file. */
+  async pool(node) {
+    const response = await fetch(`http://${address(node)}:8080/pool/web`).catch(() => undefined);
+    return response?.ok ? { ...await response.json(), isStale: response.headers.has('GLBP-Stale') } : undefined;
   }
 
-  /** Waits until all agents have all gateways in rotation, and resolves with their pool. */
+  /** Waits until all agents follow a live leader and have all gateways in rotation, and resolves with their pool. */
   untilWhole() {
     return eventually(async () => {
       const pools = await Promise.all(NODES.map((node) => this.pool(node)));
       for (const [k, node] of NODES.entries()) {
         assert.deepEqual(pools[k]?.gateways.map(({ state }) => state), ['active', 'active', 'active'], `the pool of ${node}`);
+        assert.ok(!pools[k].isStale, `the pool of ${node} is stale`);
         assert.deepEqual([pools[k].avg, pools[k].standby], [pools[0].avg, pools[0].standby]);
         assert.equal((await this.request(node, '/api/whoami')).status, 200, node);
       }

@@ -109,7 +109,7 @@ export const statements = {
     await visitor.press('top', 'Restore all');
     await eventually(async () => {
       const { avg: leader, standby } = await demo.untilWhole();
-      await visitor.showsRoles({ leader, standby });
+      await visitor.assertRoles({ leader, standby });
     });
     await visitor.tab.shows('ok');
     assert.doesNotMatch(await visitor.page.getByRole('region', { name: 'Gateways' }).innerText(), /No agent|last weight/);

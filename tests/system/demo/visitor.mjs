@@ -75,12 +75,15 @@ export class Visitor {
     return this.page.locator(`[data-gateway="${node}"]`);
   }
 
-  /** Waits until the cards have exactly these roles, such as `{ leader: 'bff-1' }`. */
+  /** Asserts that the cards now have exactly these roles, such as `{ leader: 'bff-1' }`. */
+  async assertRoles(roles) {
+    const shown = await this.page.locator('.card .role').evaluateAll((all) => all.map((role) => [role.textContent, role.closest('.card').dataset.gateway]));
+    assert.deepEqual(shown.sort(), Object.entries(roles).sort());
+  }
+
+  /** Waits until the cards have exactly these roles. */
   showsRoles(roles) {
-    return eventually(async () => {
-      const shown = await this.page.locator('.card .role').evaluateAll((all) => all.map((role) => [role.textContent, role.closest('.card').dataset.gateway]));
-      assert.deepEqual(shown.sort(), Object.entries(roles).sort());
-    });
+    return eventually(() => this.assertRoles(roles));
   }
 
   async inUse() {
