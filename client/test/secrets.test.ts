@@ -1,4 +1,4 @@
-// No warning, error or event repeats a password or a query of the app. live-tokens.test.ts has the cases of a path function.
+// No warning, error or event repeats a password or a query of the app. live/live-tokens.test.ts has the cases of a path function.
 import axios, { type AxiosError } from 'axios'
 import ky2 from 'ky'
 import ky1 from 'ky-1'

@@ -2,11 +2,12 @@
 # The job compare runs that comparison, and the job comparison tests its program.
 phase=compute
 jobs=(quick slow crowd types compare comparison)
-! wants quick || builds=("$preset glbpd") # for test/agent.test.ts
+! wants quick || builds=("$preset glbpd") # for test/pool/agent.test.ts
 packages=(openssl)
 ! wants compare comparison || packages+=(git)
 node_modules=(client)
-slow=(test/{chunks-slow-link,gaps,harmless,latency,lazy-package,live-duplicates,outliers,probes,slow-link,types}.test.ts
+slow=(test/gateways/{gaps,latency,probes}.test.ts test/request/{chunks-slow-link,harmless,slow-link}.test.ts
+    test/{choice/outliers,lazy/lazy-package,live/live-duplicates,types}.test.ts
     test/simulation/{lazy,simulation,starts,warnings}.test.mjs)
 
 compare_with_last_release() {

@@ -1,4 +1,4 @@
-// The health route of glbp-client/node with PostgreSQL and its driver. client/test/node-readiness.test.ts has the exact times.
+// The health route of glbp-client/node with PostgreSQL and its driver. client/test/node/node-readiness.test.ts has the exact times.
 import assert from 'node:assert/strict';
 import { mkdtempSync } from 'node:fs';
 import { join, resolve } from 'node:path';
