@@ -1,5 +1,5 @@
 // The releases of tests/releases.txt, and their programs.
-import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -24,11 +24,6 @@ export function commitOf(release) {
 export function lacks(release) {
   const { status } = spawnSync('git', ['cat-file', '-e', commitOf(release)], { cwd: ROOT });
   return status !== 0 && `${release} is not in this checkout's history`;
-}
-
-/** The text of a file in the release's sources. */
-export function fileOf(release, path) {
-  return execFileSync('git', ['show', `${commitOf(release)}:${path}`], { cwd: ROOT, encoding: 'utf8' });
 }
 
 /** Builds the release, unless that has been done, and resolves to the path of its glbpd. */

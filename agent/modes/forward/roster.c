@@ -70,8 +70,6 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
      * panic mode. A live agent sets the label only while its host has the routes (rule V2). */
     bool vouched = gateway->state == GLBP_GATEWAY_SUSPECT && live;
     glbp_fields_uint(&fields, "state", vouched ? GLBP_GATEWAY_ACTIVE : gateway->state);
-    /* A forwarder of 0.20.0 rejects a roster without this field. */
-    glbp_fields_bool(&fields, "has_weight", glbp_pool_weight(table, gateway) > 0);
     glbp_fields_uint(&fields, "weight", glbp_pool_weight(table, gateway));
     bool drains = (gateway->reported_flags & GLBP_FLAG_DRAINING) != 0;
     glbp_fields_bool(&fields, "closing", live && (drains || is_withdrawn(gateway, member)));

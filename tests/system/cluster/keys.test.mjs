@@ -9,9 +9,15 @@ import { HELLO_MS } from '../../support/cluster/config.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { converged, takeovers, wrongs } from '../../support/cluster/predicates.mjs';
 import { now, run, sleep } from '../../support/cluster/sh.mjs';
+import { readPage } from '../../support/markdown.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 
 const KEYS = [1, 2].map(() => randomBytes(32).toString('hex'));
+const FIRST_KEY_STEPS = readPage('docs/security.md').section('Give a running cluster its first key').codes('json')
+  .map((code) => {
+    const { keys, mode } = JSON.parse(`{${code}}`).auth;
+    return [keys.map(({ id }) => id), mode];
+  });
 
 /** What `auth` says of these keys; the files are made when they are named first. */
 function auth(host, ids, mode) {
@@ -48,7 +54,7 @@ for (const [how, apply, n] of [['reload', reload, 3], ['restart', restart, 2]])
     async (cluster) => {
       const from = now();
       const facts = cluster.hosts.map(({ url }) => ({ url, weight: 100, from, to: Infinity }));
-      const steps = [[[1], 'permissive'], [[1]], [[1, 2]], [[2]]];
+      const steps = [...FIRST_KEY_STEPS, [[1, 2]], [[2]]];
       for (const [ids, mode] of steps) {
         for (const host of cluster.hosts) {
           host.config.auth = auth(host, ids, mode);

@@ -1,21 +1,15 @@
 // Clusters that mix the current build with the last release, built from the Git history.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { GLBPD } from '../../support/cluster/cluster.mjs';
-import { HOLD_MS } from '../../support/cluster/config.mjs';
 import { oneAvg, outOfPools, servedBy, shares, weighs, wrongs } from '../../support/cluster/predicates.mjs';
-import { now, sleep } from '../../support/cluster/sh.mjs';
+import { now } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
-import { readPage } from '../../support/markdown.mjs';
 import { buildRelease, lacks, LAST_RELEASE } from '../../support/releases.mjs';
-import { eventually } from '../../support/wait.mjs';
 
-const FIRST_KEY = readPage('docs/security.md').section('Give a running cluster its first key');
-const FIRST_KEY_STEPS = FIRST_KEY.blocks.filter(({ language }) => language === 'json').map(({ code }) => JSON.parse(`{${code}}`).auth);
 const MALFORMED = ['magic', 'bad_mac', 'truncated', 'trailing', 'type', 'range', 'order', 'missing', 'count'];
 
 const until = (cluster, what, predicate) => cluster.until(now(), predicate, { timeout: 30000, stable: 300, what });
@@ -31,7 +25,8 @@ function writeKey(cluster) {
   return file;
 }
 
-async function start(cluster, programs, auth = { keys: [{ id: 1, file: writeKey(cluster) }] }) {
+async function start(cluster, programs) {
+  const auth = { keys: [{ id: 1, file: writeKey(cluster) }] };
   for (const host of cluster.hosts) {
     host.config.auth = auth;
     host.config.groups[0].priority = 200 - host.i;
@@ -70,60 +65,13 @@ async function restartWith(cluster, program) {
   }
 }
 
-async function keepsAllInRotation(cluster, change) {
-  const from = now();
-  await change();
-  const facts = cluster.hosts.map(({ url }) => ({ url, weight: 100, from, to: now() }));
-  assert.deepEqual(wrongs(cluster.timeline, cluster.names, facts), []);
-}
-
 async function upgradeAndRollBack(cluster, old) {
   await start(cluster, [old, old, old]);
-  await keepsAllInRotation(cluster, async () => {
-    await restartWith(cluster, GLBPD);
-    await restartWith(cluster, old);
-  });
-}
-
-/** Starts the last release with files that do not mention a key, which the current build refuses. */
-async function startWithoutKeys(cluster, old) {
-  await start(cluster, [old, old, old], {});
-  const { status, stderr } = spawnSync(GLBPD, ['--check', '-c', cluster.hosts[0].file], { encoding: 'utf8' });
-  assert.equal(status, 2);
-  assert.match(stderr, /auth\.keys: is missing.*glbpctl genkey/);
-}
-
-/** Reloads host by host. Each mix of files lasts longer than the hold time, so that it would split the pool if it could. */
-async function reloadWith(cluster, auth) {
-  for (const host of cluster.hosts) {
-    host.config.auth = auth;
-    host.writeConfig();
-    const { status, stderr } = host.ctl('reload');
-    assert.equal(status, 0, stderr);
-    await sleep(1.5 * HOLD_MS);
-  }
-}
-
-async function getKeyAndUpgrade(cluster, old) {
-  await startWithoutKeys(cluster, old);
-  const file = writeKey(cluster);
-  await keepsAllInRotation(cluster, async () => {
-    for (const auth of FIRST_KEY_STEPS) {
-      await reloadWith(cluster, { ...auth, keys: auth.keys.map((key) => ({ ...key, file })) });
-      for (const host of cluster.hosts) await eventually(() => assert.match(host.ctl('status').stdout, /signs with key 1/));
-    }
-    for (const host of cluster.hosts) assert.doesNotMatch(host.agentLog(), /is lost|BADAUTH/);
-    await restartWith(cluster, GLBPD);
-  });
-  for (const host of cluster.hosts) assert.equal((await host.status()).auth, 'enforce');
-}
-
-async function upgradeWithoutKey(cluster, old) {
-  await startWithoutKeys(cluster, old);
-  await keepsAllInRotation(cluster, async () => {
-    await reloadWith(cluster, { keys: [] });
-    await restartWith(cluster, GLBPD);
-  });
+  const from = now();
+  await restartWith(cluster, GLBPD);
+  await restartWith(cluster, old);
+  const facts = cluster.hosts.map(({ url }) => ({ url, weight: 100, from, to: now() }));
+  assert.deepEqual(wrongs(cluster.timeline, cluster.names, facts), []);
 }
 
 /** The leader drains last, so that it has nobody to hand over to. */
@@ -149,8 +97,6 @@ const CASES = {
   'it leads, and the current build takes over': (cluster, old) => failOver(cluster, old, GLBPD),
   'it takes over from the current build': (cluster, old) => failOver(cluster, GLBPD, old),
   'a rolling upgrade and rollback keep every gateway in rotation': upgradeAndRollBack,
-  'a cluster without a key gets one as the manual says, and is upgraded': getKeyAndUpgrade,
-  'a cluster is upgraded with an empty list of keys': upgradeWithoutKey,
 };
 
 const skip = lacks(LAST_RELEASE);

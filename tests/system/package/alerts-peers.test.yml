@@ -2,25 +2,24 @@
 rule_files: [ ../../../deploy/install/alerts.yml ]
 evaluation_interval: 15s
 tests:
-  # Agents of 0.20.0 also export the label `member`.
   - name: the firewall of one host of three drops incoming UDP
     interval: 1m
     input_series:
       - { series: 'glbp_is_avg{job="glbpd",instance="host-1",group="web"}', values: '0+0x9' }
       - { series: 'glbp_build_info{job="glbpd",instance="host-1",node="bff-1"}', values: '1+0x9' }
       - { series: 'glbp_cluster_info{job="glbpd",instance="host-1",glbp_cluster="shop"}', values: '1+0x9' }
-      - { series: 'glbp_member_alive{job="glbpd",instance="host-1",group="web",node="bff-2",member="bff-2"}', values: '1+0x9' }
-      - { series: 'glbp_member_alive{job="glbpd",instance="host-1",group="web",node="bff-3",member="bff-3"}', values: '1+0x9' }
+      - { series: 'glbp_member_alive{job="glbpd",instance="host-1",group="web",node="bff-2"}', values: '1+0x9' }
+      - { series: 'glbp_member_alive{job="glbpd",instance="host-1",group="web",node="bff-3"}', values: '1+0x9' }
       - { series: 'glbp_is_avg{job="glbpd",instance="host-2",group="web"}', values: '0+0x9' }
       - { series: 'glbp_build_info{job="glbpd",instance="host-2",node="bff-2"}', values: '1+0x9' }
       - { series: 'glbp_cluster_info{job="glbpd",instance="host-2",glbp_cluster="shop"}', values: '1+0x9' }
-      - { series: 'glbp_member_alive{job="glbpd",instance="host-2",group="web",node="bff-1",member="bff-1"}', values: '1+0x9' }
-      - { series: 'glbp_member_alive{job="glbpd",instance="host-2",group="web",node="bff-3",member="bff-3"}', values: '1+0x9' }
+      - { series: 'glbp_member_alive{job="glbpd",instance="host-2",group="web",node="bff-1"}', values: '1+0x9' }
+      - { series: 'glbp_member_alive{job="glbpd",instance="host-2",group="web",node="bff-3"}', values: '1+0x9' }
       - { series: 'glbp_is_avg{job="glbpd",instance="host-3",group="web"}', values: '0+0x9' }
       - { series: 'glbp_build_info{job="glbpd",instance="host-3",node="bff-3"}', values: '1+0x9' }
       - { series: 'glbp_cluster_info{job="glbpd",instance="host-3",glbp_cluster="shop"}', values: '1+0x9' }
-      - { series: 'glbp_member_alive{job="glbpd",instance="host-3",group="web",node="bff-1",member="bff-1"}', values: '0+0x9' }
-      - { series: 'glbp_member_alive{job="glbpd",instance="host-3",group="web",node="bff-2",member="bff-2"}', values: '0+0x9' }
+      - { series: 'glbp_member_alive{job="glbpd",instance="host-3",group="web",node="bff-1"}', values: '0+0x9' }
+      - { series: 'glbp_member_alive{job="glbpd",instance="host-3",group="web",node="bff-2"}', values: '0+0x9' }
     alert_rule_test:
       - eval_time: 5m
         alertname: GlbpAgentDeaf

@@ -138,27 +138,19 @@ upgrades_with_other_values() {
         on 2 rm /etc/default/glbpd && on 2 tee /srv/variables <<<URL=http://10.77.0.2:3000 &&
         write_config '"url_allow": [ "http://10.77.0.2:3000" ], '"$groups" && restarts_agent "$@"
 }
-# start_on_template [AUTH]: gateway.json is not the file that the unit runs on.
+# gateway.json is not the file that the unit runs on.
 start_on_template() {
-    write_config '"node": "@NAME@"' "$@" &&
-        write_drop_in 'ExecStartPre=sh -c "sed s/@NAME@/bff-2/ /etc/glbpd/gateway.json >/run/glbpd/gateway.json"' \
-            ExecStart= 'ExecStart=glbpd -c /run/glbpd/gateway.json' &&
+    write_drop_in 'ExecStartPre=sh -c "sed s/@NAME@/bff-2/ /etc/glbpd/gateway.json >/run/glbpd/gateway.json"' \
+        ExecStart= 'ExecStart=glbpd -c /run/glbpd/gateway.json' &&
         on 2 systemctl daemon-reload && on 2 systemctl restart glbpd
 }
 upgrades_with_template() {
-    start_on_template "$AUTH" && restarts_agent "$@"
+    write_config '"node": "@NAME@"' && start_on_template && restarts_agent "$@"
 }
-# forget_keys FILE: leaves an agent as one of 0.20.0 can be: it runs without a key, and its file does not mention any.
-forget_keys() {
-    until_true 10 on 2 sh -c 'glbpctl status 2>&1 | grep "no keys"' && on 2 tee "$1" <<<'{ "node": "bff-2" }'
-}
-# refuses_missing_keys COMMAND…: until the file has the empty list, and also if the unit runs on another file.
-refuses_missing_keys() {
-    local keyless='"auth": { "keys": [] }'
-    write_config '"node": "bff-2"' "$keyless" && on 2 systemctl restart glbpd && forget_keys /etc/glbpd/gateway.json &&
-        keeps_agent "glbpctl genkey" "$@" &&
-        write_config '"node": "bff-2"' "$keyless" && on 2 "$@" && on 2 systemctl is-active glbpd &&
-        start_on_template "$keyless" && forget_keys /run/glbpd/gateway.json && keeps_agent "glbpctl genkey" "$@"
+# An agent on loopback needs no key.
+upgrades_without_key() {
+    on 2 tee /etc/glbpd/gateway.json <<<'{ "node": "@NAME@", "transport": { "listen": "127.0.0.1", "peers": [ "127.0.0.1" ] } }' &&
+        start_on_template && restarts_agent "$@"
 }
 # The installed version checks the file if the new one, here a copy with one changed letter, lacks a library.
 checks_without_libraries() {
@@ -166,9 +158,7 @@ checks_without_libraries() {
     on 2 tee /srv/check.sh <deploy/upgrade/check.sh >/dev/null &&
         on 2 sh -c 'sed s/libjansson/libjanssen/ /usr/bin/glbpctl >/srv/unloadable && chmod +x /srv/unloadable' &&
         on 2 "${upgrade[@]}" && write_config '"nodde": "bff-2"' && keeps_agent nodde "${upgrade[@]}" &&
-        grep 'needs libraries' "$dir/output" &&
-        write_config '"node": "bff-2"' '"auth": { "keys": [] }' && on 2 systemctl restart glbpd && on 2 "${upgrade[@]}" &&
-        forget_keys /etc/glbpd/gateway.json && keeps_agent "has no auth.keys" "${upgrade[@]}"
+        grep 'needs libraries' "$dir/output"
 }
 # check_pending_edits INSTALLER COMMAND…
 check_pending_edits() {
@@ -176,7 +166,7 @@ check_pending_edits() {
     check "$1 upgrades a file that needs a drop-in, without a reload" restoring_config upgrades_with_drop_in "${@:2}"
     check "$1 upgrades a unit whose variables check-config gets wrong" restoring_config upgrades_with_other_values "${@:2}"
     check "$1 upgrades a unit that runs on another file" restoring_config upgrades_with_template "${@:2}"
-    check "$1 stops if the agent has no key, unless its file says so" restoring_config refuses_missing_keys "${@:2}"
+    check "$1 upgrades an agent on loopback that has no key" restoring_config upgrades_without_key "${@:2}"
 }
 reloads_by_other_socket() {
     local control='"control": "/run/glbpd/other.sock"'

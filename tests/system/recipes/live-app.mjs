@@ -43,7 +43,7 @@ Object.assign(window, { send })
 const withoutLines = (file, pattern) => file.split(/(?<=\n)/).filter((line) => !pattern.test(line)).join('');
 
 /** An app whose `src/http.ts` exports an axios instance. */
-export const axiosApp = (http) => ({ 'src/http.ts': http, 'src/main.ts': WITH_AXIOS + SEND });
+const axiosApp = (http) => ({ 'src/http.ts': http, 'src/main.ts': WITH_AXIOS + SEND });
 
 export function oldApp({ caller }) {
   if (caller === 'axios') return axiosApp("import axios from 'axios'\nexport const http = axios.create()\n");

@@ -14,8 +14,7 @@ const { limits, createKey, setupLoop } = readHttps();
 const [prepare, trial] = [/^1\. /, /^5\. /].map((title) => page.section(title));
 
 /** The hosts have no /var/www of their own. */
-export const inRun = (text) => replace(text, '/var/www', '/run');
-const SHOP = inRun(SHOP_WITH_INCLUDES);
+const SHOP = replace(SHOP_WITH_INCLUDES, '/var/www', '/run');
 export const SHOP_PATH = '/etc/nginx/conf.d/shop.conf';
 const OLD_POLICY = "default-src 'self'";
 const NEW_POLICY = prepare.spans.find((span) => span.startsWith(`${OLD_POLICY};`)) ?? assert.fail('docs/https.md prints no policy');
