@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,7 +73,7 @@ static bool is_guest_bridge(const char *name)
 {
     static const char *const prefixes[] = {"docker", "podman", "nerdctl", "cni",
                                            "lxcbr",  "lxdbr",  "incusbr", "virbr"};
-    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
+    for (size_t i = 0; i < countof(prefixes); i++)
         if (begins_with(name, prefixes[i]))
             return true;
     return begins_with(name, DOCKER_PREFIX) &&

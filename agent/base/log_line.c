@@ -5,6 +5,7 @@
 #include "agent/base/log_line.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <syslog.h>
@@ -216,7 +217,7 @@ static void json_fields(struct glbp_text *line, const struct glbp_event *event)
     if (event->stamp.term != 0)
         json_stamp(line, &event->stamp);
 
-    for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
+    for (size_t i = 0; i < countof(numbers); i++)
         if (numbers[i].value != 0)
             json_uint(line, numbers[i].name, numbers[i].value);
 }

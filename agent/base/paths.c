@@ -6,6 +6,7 @@
 #include <libgen.h>
 #include <pthread.h>
 #include <pwd.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,7 +73,7 @@ static bool find_user_dir(void)
 static const char *find_installation(void)
 {
     static const char *const signs[] = {GLBP_CONFIG_PATH, GLBP_SYSTEM_STATE, GLBP_SYSTEM_RUN};
-    for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++) {
+    for (size_t i = 0; i < countof(signs); i++) {
         if (!glbp_paths_is_absent(signs[i]))
             return signs[i];
     }

@@ -1,6 +1,8 @@
 /* Decodes and classifies UTF-8 characters. */
 #include "agent/base/utf8.h"
 
+#include <stdcountof.h>
+
 /* RFC 3629: overlong forms, surrogates and values above U+10FFFF are invalid. */
 static size_t decode(const char *text, uint32_t *ret_code)
 {
@@ -67,7 +69,7 @@ size_t glbp_utf8_invisible_length(const char *text, uint32_t *ret_code)
 
     uint32_t code = 0;
     size_t len = decode(text, &code);
-    for (size_t i = 0; len > 0 && i < sizeof(ranges) / sizeof(ranges[0]); i++) {
+    for (size_t i = 0; len > 0 && i < countof(ranges); i++) {
         if (code >= ranges[i].first && code <= ranges[i].last) {
             *ret_code = code;
             return len;

@@ -4,6 +4,7 @@
  */
 #include "agent/config/draft.h"
 
+#include <stdcountof.h>
 #include <stdlib.h>
 
 #include "agent/config/memory.h"
@@ -67,7 +68,7 @@ void glbp_draft_fini(struct glbp_draft *draft)
                      draft->tls_certificate,
                      draft->tls_key};
 
-    for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+    for (size_t i = 0; i < countof(texts); i++)
         free(texts[i]);
     for (size_t i = 0; i < draft->keys.n; i++)
         free(keys[i].file);

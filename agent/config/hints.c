@@ -2,6 +2,7 @@
 #include "agent/config/hints.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,7 +30,7 @@ static size_t typos(const struct glbp_setting *row, const char *key)
     const char *name = leaf(row);
     const char *unit = strstr(name, "_ms");
     size_t least = glbp_settings_distance(name, key);
-    for (size_t i = 0; unit != NULL && i < sizeof(units) / sizeof(*units); i++) {
+    for (size_t i = 0; unit != NULL && i < countof(units); i++) {
         char variant[GLBP_SETTING_PATH_SIZE];
         (void)snprintf(variant, sizeof(variant), "%.*s%s", (int)(unit - name), name, units[i]);
         size_t distance = glbp_settings_distance(variant, key);
@@ -105,7 +106,7 @@ uint32_t glbp_hints_duration_ms(const char *text)
     char *unit;
     double count = strtod(text, &unit);
     unit += strspn(unit, " ");
-    for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
+    for (size_t i = 0; i < countof(units); i++) {
         double rounded = count * units[i].ms + 0.5;
         if (strcmp(unit, units[i].name) == 0 && rounded >= 1 && rounded < UINT32_MAX)
             return (uint32_t)rounded;
@@ -259,7 +260,7 @@ void glbp_hints_unknown(struct glbp_errors *errors, const char *prefix, const js
 static bool is_unix_url(const char *url)
 {
     static const char *const starts[] = {"unix:", "http+unix:", "http://unix:/"};
-    for (size_t i = 0; i < sizeof(starts) / sizeof(*starts); i++)
+    for (size_t i = 0; i < countof(starts); i++)
         if (strncasecmp(url, starts[i], strlen(starts[i])) == 0)
             return true;
     return false;

@@ -1,6 +1,7 @@
 /* Checks the fields of a control request against what its command accepts. */
 #include "agent/control/request.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -20,7 +21,7 @@ struct command_spec {
     [name] = {.word = (text), .changes = (changing), .group = (enum group_use)(use)},
 static const struct command_spec commands[] = {GLBP_CONTROL_COMMANDS(COMMAND_ROW)};
 #undef COMMAND_ROW
-#define COMMANDS (sizeof(commands) / sizeof(commands[0]))
+#define COMMANDS countof(commands)
 
 const char *glbp_control_command_name(enum glbp_control_command command)
 {

@@ -1,6 +1,7 @@
 /* The texts of glbpctl's help. glbpctl(8) and the shell completions list the same commands. */
 #include "agent/ctl/help.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 #include "agent/base/paths.h"
@@ -190,7 +191,7 @@ static const struct form forms[] = {
     {.usage = "help [COMMAND]", .summary = "explain a command, with an example"},
 };
 
-#define FORMS_N (sizeof(forms) / sizeof(forms[0]))
+#define FORMS_N countof(forms)
 
 static bool belongs_to(const struct form *form, const char *command)
 {

@@ -1,6 +1,7 @@
 /* Formats the warnings and the gateways for glbpctl top, and chooses among them if not all fit. */
 #include "agent/ctl/top_status.h"
 
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -135,7 +136,7 @@ static void draw_group(const struct glbp_show *show, const struct view *view, co
         fprintf(show->out, ", %zu of them unhealthy", counts.unhealthy);
     fputc('\n', show->out);
 
-    struct glbp_fmt_table table = {.columns = sizeof(heads) / sizeof(heads[0])};
+    struct glbp_fmt_table table = {.columns = countof(heads)};
     for (size_t i = 0; i < table.columns; i++)
         glbp_fmt_cell(&table, "%s", heads[i]);
     for (size_t i = 0; i < view->rows_shown; i++)

@@ -2,6 +2,7 @@
 #include "agent/diagnose/problems.h"
 
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -26,7 +27,7 @@ static const struct kind {
 /* NULL if the event neither begins nor ends a problem. */
 static const struct kind *kind_of(const struct glbp_event *event)
 {
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+    for (size_t i = 0; i < countof(kinds); i++)
         if (event->kind == kinds[i].begin || event->kind == kinds[i].end)
             return &kinds[i];
     return NULL;

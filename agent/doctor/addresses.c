@@ -2,6 +2,7 @@
 #include "agent/doctor/addresses.h"
 
 #include <fcntl.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -98,9 +99,9 @@ static void check_firewall_files(json_t *findings)
         "/etc/systemd/system/sysinit.target.wants/nftables.service",
         "/etc/systemd/system/multi-user.target.wants/nftables.service",
         "/run/systemd/units/invocation:nftables.service"};
-    for (size_t i = 0; i < sizeof(links) / sizeof(*links); i++)
+    for (size_t i = 0; i < countof(links); i++)
         in_use |= faccessat(AT_FDCWD, links[i], F_OK, AT_SYMLINK_NOFOLLOW) == 0;
-    for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++) {
+    for (size_t i = 0; i < countof(paths); i++) {
         FILE *script = fopen(paths[i], "re");
         if (script == NULL)
             continue;

@@ -3,6 +3,7 @@
 #include "agent/doctor/meta.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <strings.h>
 
@@ -103,7 +104,7 @@ static const char *skip_text(const char *at, const char *element)
 static size_t apostrophe_length(const char *at)
 {
     static const char *const references[] = {"&#39;", "&#039;", "&#x27;", "&apos;"};
-    for (size_t i = 0; i < sizeof(references) / sizeof(references[0]); i++)
+    for (size_t i = 0; i < countof(references); i++)
         if (strncmp(at, references[i], strlen(references[i])) == 0)
             return strlen(references[i]);
     return 0;
@@ -137,10 +138,10 @@ static const char *read_element(const char *at, FILE *out)
 
     if (is_word(tag.name, "meta") && is_word(tag.http_equiv, "Content-Security-Policy"))
         write_policy(tag.content, out);
-    for (size_t i = 0; i < sizeof(without_text) / sizeof(without_text[0]); i++)
+    for (size_t i = 0; i < countof(without_text); i++)
         if (is_word(tag.name, without_text[i]))
             return at;
-    for (size_t i = 0; i < sizeof(with_text) / sizeof(with_text[0]); i++)
+    for (size_t i = 0; i < countof(with_text); i++)
         if (is_word(tag.name, with_text[i]))
             return skip_text(at, with_text[i]);
     return NULL;

@@ -1,5 +1,6 @@
 #include "agent/http/consul.h"
 
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -64,7 +65,7 @@ struct query {
 
 static const struct endpoint *find_endpoint(const char *path)
 {
-    for (size_t i = 0; i < sizeof(endpoints) / sizeof(endpoints[0]); i++) {
+    for (size_t i = 0; i < countof(endpoints); i++) {
         size_t len = strlen(endpoints[i].path);
         if (strncmp(path, endpoints[i].path, len) == 0 &&
             (path[len] != '\0') == (endpoints[i].scope == SCOPE_SERVICE))
@@ -77,7 +78,7 @@ static void read_parameter(struct query *query, const char *name, const char *va
 {
     if (value == NULL || value[0] == '\0')
         return;
-    for (size_t i = 0; i < sizeof(restricted) / sizeof(restricted[0]); i++)
+    for (size_t i = 0; i < countof(restricted); i++)
         if (strcmp(name, restricted[i].name) == 0 && strcmp(value, restricted[i].allowed) != 0)
             query->error = restricted[i].error;
     if (strcmp(name, "index") == 0) {

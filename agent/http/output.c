@@ -1,5 +1,6 @@
 #include "agent/http/output.h"
 
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -44,7 +45,7 @@ static size_t fill_block(const struct glbp_http_output *output)
     };
     size_t len = 0;
     size_t skip = output->sent;
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < countof(parts); i++) {
         size_t from = MIN(skip, parts[i].len);
         size_t n = MIN(parts[i].len - from, GLBP_SOCKET_BLOCK - len);
         if (n > 0)

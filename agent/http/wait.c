@@ -1,5 +1,6 @@
 #include "agent/http/wait.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +19,7 @@ static bool read_term(const char **text, double *ret_ms)
     double value = strtod(*text, &end);
     if (end == *text || end != *text + strspn(*text, "0123456789."))
         return false;
-    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
+    for (size_t i = 0; i < countof(units); i++) {
         size_t len = strlen(units[i].name);
         if (strncmp(end, units[i].name, len) == 0) {
             *text = end + len;

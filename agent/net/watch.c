@@ -6,6 +6,7 @@
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
+#include <stdcountof.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -82,7 +83,7 @@ static void ignore_specific_routes(int fd)
         BPF_STMT(BPF_RET | BPF_K, UINT32_MAX), /* accept */
         BPF_STMT(BPF_RET | BPF_K, 0),          /* drop */
     };
-    const struct sock_fprog program = {.len = sizeof(code) / sizeof(*code), .filter = code};
+    const struct sock_fprog program = {.len = countof(code), .filter = code};
     (void)setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program));
 }
 

@@ -2,6 +2,7 @@
 #include "agent/render/addresses.h"
 
 #include <inttypes.h>
+#include <stdcountof.h>
 
 #include "agent/render/metric_head.h"
 
@@ -95,7 +96,7 @@ void glbp_render_address_metrics(FILE *out, const struct glbp_view *view)
     }
     if (groups_n == 0)
         return;
-    for (size_t i = 0; i < sizeof(metrics) / sizeof(*metrics); i++)
+    for (size_t i = 0; i < countof(metrics); i++)
         put_metric(out, view, &metrics[i]);
     put_shares(out, view);
 }

@@ -1,6 +1,8 @@
 /* The list of export formats, with the more specific ones first. */
 #include "agent/render/formats.h"
 
+#include <stdcountof.h>
+
 extern const struct glbp_format glbp_format_nginx_addresses;
 extern const struct glbp_format glbp_format_nginx;
 extern const struct glbp_format glbp_format_prometheus;
@@ -15,4 +17,4 @@ const struct glbp_format *const glbp_formats[] = {
     &glbp_format_envoy,
 };
 
-const size_t glbp_formats_n = sizeof(glbp_formats) / sizeof(glbp_formats[0]);
+const size_t glbp_formats_n = countof(glbp_formats);

@@ -6,6 +6,7 @@
  * tick becomes due at once. */
 #include "proto/group/election.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 /* ---- guards ---- */
@@ -161,7 +162,7 @@ static const struct glbp_election_row rows[] = {
 
 const struct glbp_election_row *glbp_election_rows(size_t *ret_n)
 {
-    *ret_n = sizeof(rows) / sizeof(rows[0]);
+    *ret_n = countof(rows);
     return rows;
 }
 
@@ -170,7 +171,7 @@ static bool allowed(enum glbp_state from, enum glbp_state to)
 {
     if (from == GLBP_DISABLED)
         return to == GLBP_INITIAL;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+    for (size_t i = 0; i < countof(rows); i++)
         if ((rows[i].from & IN(from)) != 0 && rows[i].to == to)
             return true;
     return false;
@@ -281,7 +282,7 @@ static const struct glbp_election_row *firing_row(struct glbp_group *group,
                                                   enum glbp_trigger trigger)
 {
     bool tick = group->tick_ms == group->now.mono_ms;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < countof(rows); i++) {
         const struct glbp_election_row *row = &rows[i];
         if ((row->from & IN(group->role.state)) == 0 || row->trigger != trigger ||
             !row->guard(group))

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { files, finish, isC, read, ROOT } from './files.mjs';
 
 // In proto/ only these of the outside world.
-const PURE = /^(arpa\/inet|inttypes|limits|stdarg|stddef|stdint|string)\.h$|^msgpack(\.h|\/)|^openssl\//;
+const PURE = /^(arpa\/inet|inttypes|limits|stdarg|stdcountof|stddef|stdint|string)\.h$|^msgpack(\.h|\/)|^openssl\//;
 const MUST_NOT = [
   [/^proto\/wire\//, /^proto\/(group\/|core\.h)/, 'wire/ is below group/ and the door'],
   [/^proto\//, /^(agent|tests|client|deploy)\//, 'proto/ is the lowest floor'],

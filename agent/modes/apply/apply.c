@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -239,7 +240,7 @@ static void serve(struct runner *runner, int signal_fd)
         };
         if (runner->refused)
             return;
-        (void)poll(fds, sizeof(fds) / sizeof(*fds), timeout_ms(runner));
+        (void)poll(fds, countof(fds), timeout_ms(runner));
         if (fds[0].revents != 0)
             return;
         if (fds[1].revents != 0)

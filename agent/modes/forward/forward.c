@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
@@ -168,7 +169,7 @@ static enum outcome wait_for_input(struct forwarder *forwarder, uint64_t deadlin
         {.fd = client->waiting ? client->requests_fd : -1, .events = POLLIN},
     };
     int wait_ms = deadline_ms > now_ms ? (int)(deadline_ms - now_ms) : 0;
-    if (poll(fds, sizeof(fds) / sizeof(*fds), wait_ms) > 0 && fds[0].revents != 0)
+    if (poll(fds, countof(fds), wait_ms) > 0 && fds[0].revents != 0)
         return OUTCOME_STOPPED;
 
     if (glbp_link_refresh(link) != -ENODEV)

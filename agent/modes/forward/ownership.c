@@ -1,5 +1,6 @@
 #include "agent/modes/forward/ownership.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 #include "agent/base/addr.h"
@@ -12,7 +13,7 @@
 #define ANNOUNCE_MAX_MS 2500 /* must stay below GLBP_SILENCE_MS */
 
 static const uint64_t burst_gaps_ms[] = {100, 200};
-#define BURST_GAPS (sizeof(burst_gaps_ms) / sizeof(*burst_gaps_ms))
+#define BURST_GAPS countof(burst_gaps_ms)
 
 static size_t find_slot(const struct glbp_roster *roster, uint32_t slot)
 {

@@ -7,6 +7,7 @@
 #include <netinet/ip.h>
 #include <netinet/ip6.h>
 #include <netinet/tcp.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -50,7 +51,7 @@ static int attach_filter(const struct glbp_path_socket *path, const struct glbp_
         BPF_STMT(BPF_RET, GLBP_SEGMENT_MAX),
         BPF_STMT(BPF_RET, 0),
     };
-    struct sock_fprog program = {.len = sizeof(code) / sizeof(*code), .filter = code};
+    struct sock_fprog program = {.len = countof(code), .filter = code};
     return setsockopt(path->capture_fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program));
 }
 

@@ -4,6 +4,7 @@
 #include <linux/filter.h>
 #include <netinet/icmp6.h>
 #include <netinet/ip_icmp.h>
+#include <stdcountof.h>
 #include <unistd.h>
 
 #include "agent/base/addr.h"
@@ -24,7 +25,7 @@ static int attach_filter(int fd, bool v4)
         BPF_STMT(BPF_RET, UINT16_MAX),
         BPF_STMT(BPF_RET, 0),
     };
-    struct sock_fprog program = {.len = sizeof(code) / sizeof(*code), .filter = code};
+    struct sock_fprog program = {.len = countof(code), .filter = code};
     return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program));
 }
 

@@ -8,6 +8,7 @@
 #include <netinet/tcp.h>
 #include <netpacket/packet.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <unistd.h>
 
 #include "agent/base/addr.h"
@@ -61,7 +62,7 @@ static int start_capture(int fd, const struct glbp_relay_probe *probe)
         BPF_STMT(BPF_RET, GLBP_SEGMENT_MAX),
         BPF_STMT(BPF_RET, 0),
     };
-    struct sock_fprog program = {.len = sizeof(code) / sizeof(*code), .filter = code};
+    struct sock_fprog program = {.len = countof(code), .filter = code};
     struct sockaddr_ll all = {.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL)};
     if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)) != 0 ||
         bind(fd, (struct sockaddr *)&all, sizeof(all)) != 0)

@@ -1,6 +1,7 @@
 #include "agent/modes/forward/renewal.h"
 
 #include <errno.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <syslog.h>
 
@@ -76,7 +77,7 @@ bool glbp_renewal_check(struct glbp_renewal *renewal)
         glbp_preflight_explain_container();
         return false;
     }
-    for (size_t i = 0; i < sizeof(optional_features) / sizeof(*optional_features); i++) {
+    for (size_t i = 0; i < countof(optional_features); i++) {
         if (supports(renewal, optional_features[i].feature))
             continue;
         renewal->features &= ~(unsigned)optional_features[i].feature;

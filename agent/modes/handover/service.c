@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <sys/param.h>
 #include <syslog.h>
@@ -123,7 +124,7 @@ static void serve(struct service *service, int signal_fd)
             {.fd = service->agent.events_fd, .events = POLLIN},
             {.fd = service->agent.waiting ? service->agent.requests_fd : -1, .events = POLLIN},
         };
-        (void)poll(fds, sizeof(fds) / sizeof(*fds), timeout_ms(service));
+        (void)poll(fds, countof(fds), timeout_ms(service));
         if (fds[0].revents != 0)
             return;
     }

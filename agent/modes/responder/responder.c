@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -280,7 +281,7 @@ static void close_all(struct glbp_responder *responder)
     const int fds[] = {responder->end, responder->tcp, responder->udp};
     while (responder->clients_n > 0)
         drop(responder, responder->clients_n - 1);
-    for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++)
+    for (size_t i = 0; i < countof(fds); i++)
         if (fds[i] >= 0)
             (void)close(fds[i]);
     free(responder);
