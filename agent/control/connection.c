@@ -108,11 +108,10 @@ bool glbp_connection_push(struct glbp_connection *connection, char *text)
     return true;
 }
 
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void on_alloc(uv_handle_t *handle, size_t, uv_buf_t *buf)
 {
     struct glbp_connection *connection = handle->data;
     size_t need = connection->line_len + CHUNK;
-    (void)suggested;
     if (need > connection->line_cap) {
         size_t cap = need > 2 * connection->line_cap ? need : 2 * connection->line_cap;
         char *line = realloc(connection->line, cap);
@@ -126,10 +125,10 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
     *buf = uv_buf_init(connection->line + connection->line_len, CHUNK);
 }
 
-static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
+/* The bytes have arrived in connection->line, where on_alloc() pointed. */
+static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *)
 {
     struct glbp_connection *connection = stream->data;
-    (void)buf; /* points into connection->line */
     if (nread < 0) {
         glbp_connection_close(connection);
     } else if (nread > 0) {

@@ -165,10 +165,9 @@ static void run(char *const *argv)
 }
 
 /* Waits for a signal, and kills the program before exiting. Ctrl-C does not reach its group. */
-static void *await_exit_signal(void *arg)
+static void *await_exit_signal(void *)
 {
     int number;
-    (void)arg;
     (void)sigwait(&exit_signals, &number);
     glbp_program_kill(&program);
     pthread_mutex_lock(&running); /* waits until it has exited */

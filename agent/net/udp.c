@@ -113,10 +113,9 @@ static int join_v6(int fd, const struct glbp_addr *group, unsigned index, unsign
     return result != 0 ? result : set_int(fd, IPPROTO_IPV6, IPV6_MULTICAST_LOOP, 1);
 }
 
-static void on_poll(uv_poll_t *poll, int status, int events)
+static void on_poll(uv_poll_t *poll, int status, int)
 {
     struct glbp_udp *udp = poll->data;
-    (void)events;
     if (status < 0)
         udp->callbacks->on_broken(udp->callbacks->ctx);
     else

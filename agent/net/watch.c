@@ -48,12 +48,11 @@ static bool scan(const struct glbp_watch *watch, const struct nlmsghdr *msg, siz
     return lost;
 }
 
-static void on_readable(uv_poll_t *poll, int status, int events)
+static void on_readable(uv_poll_t *poll, int status, int)
 {
     struct glbp_watch *watch = poll->data;
     alignas(struct nlmsghdr) char buf[16384];
     bool lost = false;
-    (void)events;
     for (int i = 0; i < READS_MAX; i++) {
         ssize_t n = recv(watch->fd, buf, sizeof(buf), MSG_DONTWAIT);
         if (n < 0 && errno == ENOBUFS)

@@ -194,9 +194,8 @@ bool glbp_consul_agent_self(const struct glbp_consul_selection *selection, FILE 
                    GLBP_CONSUL_DATACENTER, selection->node) >= 0;
 }
 
-bool glbp_consul_datacenters(const struct glbp_consul_selection *selection, FILE *out)
+bool glbp_consul_datacenters(const struct glbp_consul_selection *, FILE *out)
 {
-    (void)selection;
     return fputs("[\"" GLBP_CONSUL_DATACENTER "\"]\n", out) >= 0;
 }
 

@@ -21,9 +21,8 @@ static bool draining(const struct glbp_member *member)
     return glbp_has_flag(&member->report, GLBP_FLAG_DRAINING);
 }
 
-static bool always(struct glbp_group *group)
+static bool always(struct glbp_group *)
 {
-    (void)group;
     return true;
 }
 
