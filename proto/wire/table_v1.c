@@ -26,7 +26,7 @@ static void read_member(struct glbp_mp *mp, struct glbp_table *table)
     glbp_field_read_addr(mp, &gateway.addr);
     glbp_field_read_url(mp, 1, gateway.url);
     gateway.weight = (uint32_t)glbp_mp_uint(mp, 0, GLBP_WEIGHT_MAX);
-    gateway.agent = (uint8_t)glbp_mp_uint(mp, GLBP_AGENT_LOST, GLBP_AGENT_LIVE);
+    gateway.agent = (enum glbp_agent_state)glbp_mp_uint(mp, GLBP_AGENT_LOST, GLBP_AGENT_LIVE);
     glbp_field_read_url(mp, 0, gateway.agent_url);
     bool ascends = table->n == 0 || strcmp(table->gateways[table->n - 1].node, gateway.node) < 0;
     if (ascends && table->n < GLBP_MEMBERS_MAX)
