@@ -1,4 +1,4 @@
-/* The status page, GET / on the admin address. The build embeds page.html. */
+/* The status page, GET / on the admin address. */
 #ifndef GLBP_PAGE_H
 #define GLBP_PAGE_H
 

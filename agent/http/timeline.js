@@ -1,4 +1,4 @@
-// The status page's timeline: one lane per gateway. The build inlines this file into page.html.
+// The status page's timeline: one lane per gateway. page.c embeds this file in the page's script.
 /* global el, ms, time, show */
 
 /**
@@ -176,7 +176,7 @@ function spanView(span, range, now, selected) {
 }
 
 /** @type {(group: Group, events: AgentEvent[], self: string, statusTime: number) => HTMLElement} */
-function timelineView(group, events, self, statusTime) { // eslint-disable-line @typescript-eslint/no-unused-vars -- page.html calls it
+function timelineView(group, events, self, statusTime) { // eslint-disable-line @typescript-eslint/no-unused-vars -- page_end.html calls it
   if (events.length === 0) return el('section', {}, el('h3', {}, 'Timeline'), el('small', {}, 'The agent keeps no events of this group.'))
   const { spans } = new Lanes(group, events, self)
   const times = [statusTime, ...events.map(({ at }) => at)] // unordered if the clock was set back
