@@ -26,7 +26,7 @@
 /* A line with its newline, as it goes to stderr. */
 struct queued_line {
     size_t len;
-    char bytes[];
+    char bytes[] __attribute__((counted_by(len)));
 };
 
 /* Global, like stderr. The writer's lock guards the fields after `writer`. */
@@ -75,10 +75,12 @@ static bool write_all(const char *bytes, size_t len)
 
 static struct queued_line *line_new(int severity, const char *text, size_t len)
 {
-    struct queued_line *line = malloc(sizeof(*line) + PREFIX_MAX + len + 1);
+    size_t cap = PREFIX_MAX + len + 1;
+    struct queued_line *line = malloc(sizeof(*line) + cap);
     int prefix = 0;
     if (line == NULL)
         return NULL; /* counted as dropped */
+    line->len = cap; /* bounds the writes below */
     if (sink.journald)
         prefix = snprintf(line->bytes, PREFIX_MAX, "<%d>", severity % 10);
     if (sink.journald && text[0] != '{') { /* the journal shows the time itself */

@@ -33,7 +33,7 @@ struct forwarder {
     uint64_t watchdog_due_ms;
     struct glbp_forward_group *reporting; /* the group that sent the last request */
     size_t groups_n;
-    struct glbp_forward_group groups[];
+    struct glbp_forward_group groups[] __attribute__((counted_by(groups_n)));
 };
 
 enum outcome { OUTCOME_CONTINUE, OUTCOME_STOPPED, OUTCOME_FAILED };
@@ -280,9 +280,12 @@ static struct forwarder *new_forwarder(const struct glbp_config *config, const c
     glbp_agent_client_init(&forwarder->client, control);
     for (size_t i = 0; i < config->groups_n; i++) {
         const struct glbp_group_section *section = &config->groups[i];
-        if (section->addresses.n > 0)
-            glbp_forward_group_init(&forwarder->groups[forwarder->groups_n++], section, &host->link,
-                                    &forwarder->arp_budget);
+        if (section->addresses.n == 0)
+            continue;
+        size_t index =
+            forwarder->groups_n++; /* the count must cover a group before its first use */
+        glbp_forward_group_init(&forwarder->groups[index], section, &host->link,
+                                &forwarder->arp_budget);
         for (size_t k = 0; k < section->addresses.n; k++)
             host->addresses[host->addresses_n++] = section->addresses.items[k];
     }
