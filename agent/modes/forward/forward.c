@@ -282,8 +282,8 @@ static struct forwarder *new_forwarder(const struct glbp_config *config, const c
         const struct glbp_group_section *section = &config->groups[i];
         if (section->addresses.n == 0)
             continue;
-        size_t index =
-            forwarder->groups_n++; /* the count must cover a group before its first use */
+        /* The count must cover a group before its first use. */
+        size_t index = forwarder->groups_n++;
         glbp_forward_group_init(&forwarder->groups[index], section, &host->link,
                                 &forwarder->arp_budget);
         for (size_t k = 0; k < section->addresses.n; k++)
