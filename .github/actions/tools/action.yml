@@ -5,11 +5,11 @@ runs:
   steps:
     - run: apt-get install -y --no-install-recommends bzip2 libatomic1 libc6-dev
       shell: bash
-    - uses: actions/setup-node@v6
+    - uses: actions/setup-node@v7
       with:
         node-version: 26
     # The tests also use it, for the servers that Debian lacks.
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         micromamba-binary-path: /usr/local/bin/micromamba
         init-shell: none
