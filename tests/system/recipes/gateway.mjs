@@ -1,6 +1,6 @@
 // A gateway that responds with its host's name. Its health route fails while /run/unhealthy exists, and logs each failure's time.
 // It logs each request for /api/order, and exits at one for /api/crash. /api/stream sends one line, and never ends.
-// Its other routes below /api/ return the status in /run/api, or hang if that is 0.
+// /api/cookie?N sets a cookie of N bytes. Its other routes below /api/ return the status in /run/api, or hang if that is 0.
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { hostname } from 'node:os';
@@ -16,6 +16,8 @@ createServer((request, response) => {
     response.end();
   } else if (request.url.startsWith('/api/crash')) {
     process.exit(1);
+  } else if (request.url.startsWith('/api/cookie?')) {
+    response.setHeader('Set-Cookie', 'a='.padEnd(Number(request.url.split('?')[1]), 'x')).end();
   } else if (request.url === '/api/stream') {
     response.writeHead(200, { 'X-Accel-Buffering': 'no' }).write('first\n');
   } else if (request.url.startsWith('/api/')) {
