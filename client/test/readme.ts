@@ -14,7 +14,7 @@ export function readme(more: Record<string, string> = {}) {
   beforeAll(() => {
     mkdirSync(join(ROOT, 'build'), { recursive: true })
     folder = mkdtempSync(join(ROOT, 'build', 'readme-'))
-    const shown = [...manual().matchAll(/^```ts\n\/\/ ([\w.]+\.ts)\n(.*?)^```$/gms)].map(([, name, code]) => [name!, code!] as const)
+    const shown = [...manual().matchAll(/^```ts\b[^\n]*\n\/\/ ([\w.]+\.ts)\n(.*?)^```$/gms)].map(([, name, code]) => [name!, code!] as const)
     // The test has no compiler for Vue's files.
     for (const [name, code] of [...shown, ...Object.entries(more)]) writeFileSync(join(folder, name), code.replace(/\.vue'/g, '.js\''))
   })

@@ -46,7 +46,7 @@ it('what README and recipes show compiles as it stands', () => {
     'vue.d.ts': "declare module '*.vue' {\n  import type { Component } from 'vue'\n  const component: Component\n  export default component\n}\n",
   }
   let unnamed = 0
-  for (const [, code = ''] of manual().matchAll(/^```ts\n(.*?)^```$/gms))
+  for (const [, code = ''] of manual().matchAll(/^```ts\b[^\n]*\n(.*?)^```$/gms))
     files[/^\/\/ ([\w.]+\.ts)$/m.exec(code)?.[1] ?? `unnamed-${++unnamed}.ts`] = `${code}\nexport {}\n`
   expect(Object.keys(files).length).toBeGreaterThan(8)
   expect(problems(files, { lib: ['lib.es2022.d.ts', 'lib.dom.d.ts', 'lib.dom.iterable.d.ts'], skipLibCheck: true })).toEqual([])
@@ -54,7 +54,7 @@ it('what README and recipes show compiles as it stands', () => {
 
 it('both languages show the same code, in as many sections and rows', () => {
   const [en, zh] = [manual(), manual('.zh')]
-  const code = (text: string) => text.match(/^```ts\n.*?^```$/gms)
+  const code = (text: string) => text.match(/^```ts\b[^\n]*\n.*?^```$/gms)
   const outline = (text: string) => text.match(/^(#+ |\||\d+\. )/gm)
   expect(code(zh)).toEqual(code(en))
   expect(outline(zh)).toEqual(outline(en))

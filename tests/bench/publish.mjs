@@ -6,7 +6,6 @@
 //
 // Each step is written when it ends. Read the sentences about its figures again before you commit it.
 
-// lint/manual: it runs whichever commands the page has.
 import '../support/script.mjs';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

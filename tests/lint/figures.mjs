@@ -1,5 +1,4 @@
 // The page of benchmarks names one release, and the READMEs repeat its figures exactly.
-// lint/manual: it checks the page itself.
 import { PAGE, READMES, withHeadlines } from '../support/figures.mjs';
 import { readPage } from '../support/markdown.mjs';
 import { commitOf, RELEASES } from '../support/releases.mjs';

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { codeBlock } from '../support/manual.mjs';
 import { readPage } from '../support/markdown.mjs';
 import { finish, read, ROOT } from './files.mjs';
 
@@ -45,7 +46,7 @@ function readCommands() {
 
 const wordsOf = (text) => text.match(/[\w-]+/g) ?? [];
 const guide = readPage(GUIDE).section('Commands').intro;
-const overview = guide.code({ language: 'console' });
+const overview = codeBlock('glbpctl-help');
 
 /** The prose may give a flag's other spellings, but a command's lines of the overview must have one of them. */
 function inGuide(command, options) {

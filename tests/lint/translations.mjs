@@ -5,7 +5,7 @@ import { files, finish, read } from './files.mjs';
 
 const UNTRANSLATED = /^## Conditions$.*/ms;
 
-const withoutComments = ({ language, code }) => `${language}\n${code}`.replaceAll(/(^|\s)(#|\/\/) .*/gm, '');
+const withoutComments = ({ language, name, code }) => `${language} ${name}\n${code}`.replaceAll(/(^|\s)(#|\/\/) .*/gm, '');
 const translatedPart = (path) => path === 'docs/runbook.md' ? read(path).replace(UNTRANSLATED, '') : read(path);
 const lineAt = (text, index) => text.slice(0, index).split('\n').length;
 
@@ -16,7 +16,7 @@ function compare(path) {
   if (found.length !== expected.length)
     return [{ path, line: 1, text: `${found.length} code blocks, but ${original} has ${expected.length}: update the translation` }];
   const findings = found.flatMap((block, k) => withoutComments(block) === withoutComments(expected[k]) ? [] : [{
-    path, line: block.line, text: `differs from ${original}:${expected[k].line}: copy that code block`,
+    path, line: block.line, text: `differs from ${original}:${expected[k].line}: copy that code block, with its name`,
   }]);
   if (chinese.outline.join() !== english.outline.join())
     findings.push({ path, line: 1, text: `its headings or table rows differ from those of ${original}: update the translation` });

@@ -2,7 +2,7 @@
 phase=compute
 urgent=yes
 builds=("$preset")
-node_modules=(tests/lint/manual)
+packages=(nodejs)
 
 run() {
     GLBPD=build/$preset/bin/glbpd tests/lint/run docs translations manual flags figures rules keys mnemonics causes conditions metrics

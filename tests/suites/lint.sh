@@ -5,7 +5,7 @@ jobs=(quick tidy tidy-changed cppcheck cppcheck-changed)
 builds=(release)
 packages=(clang-22 clang-format-22 clang-tidy-22 shellcheck)
 ! wants cppcheck cppcheck-changed || packages+=(cppcheck)
-node_modules=(tests/lint tests/lint/manual)
+node_modules=(tests/lint)
 
 # includers_of HEADER: prints the files that include it, by its path or from its own folder.
 includers_of() {

@@ -3,7 +3,7 @@ phase=compute
 jobs=(tests/system/runner/*.test.mjs tests/bench/overload/report.test.mjs)
 ! wants wordings || builds=(release)
 packages=(libc6-dev pkgconf check)
-node_modules=(client tests tests/lint/manual)
+node_modules=(client tests)
 
 run() {
     run_node_test "$1"

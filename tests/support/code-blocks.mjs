@@ -1,20 +1,19 @@
-// The Markdown reader for shell scripts. FILE is absolute, or relative to the repository's root.
+// The manual's named blocks, for shell scripts.
 //
-//   node code-blocks.mjs FILE [--section REGEX] [--language NAME] [--containing TEXT]
-//       prints the only such block
-//   node code-blocks.mjs FILE --section REGEX --into DIR
-//       writes the blocks of all such sections, without their subsections, to DIR/01.LANGUAGE and so on
-//
-// REGEX must match a whole title.
+//   node code-blocks.mjs NAME                  prints that block
+//   node code-blocks.mjs --into DIR NAME...    writes the steps of a procedure to DIR/01.LANGUAGE and so on
+import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { selectBlocks } from './block-selection.mjs';
+import { parseArgs } from 'node:util';
+import { codeBlock, codeSteps } from './manual.mjs';
 
-const { blocks, into } = selectBlocks(process.argv.slice(2));
+const { values: { into }, positionals: names } = parseArgs({ options: { into: { type: 'string' } }, allowPositionals: true });
 
 if (into) {
   mkdirSync(into, { recursive: true });
-  blocks.forEach(({ language, code }, k) => writeFileSync(join(into, `${String(k + 1).padStart(2, '0')}.${language}`), code));
+  codeSteps(...names).forEach(({ language, code }, k) => writeFileSync(join(into, `${String(k + 1).padStart(2, '0')}.${language}`), code));
 } else {
-  process.stdout.write(blocks[0].code);
+  assert.equal(names.length, 1, 'name one block, or add --into DIR');
+  process.stdout.write(codeBlock(names[0]));
 }

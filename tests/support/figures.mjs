@@ -19,8 +19,11 @@ const HEADLINES = [
 
 /** The sections that have commands: [{ name, commands, text }]. The name is the section's anchor, and the text ends before any subsection. */
 export function stepsOf(page) {
-  return page.headings.map(({ title }) => page.section(title).intro).filter((section) => section.codes('sh').length > 0)
-    .map((section) => ({ name: section.anchors[0], commands: section.code({ language: 'sh' }), text: section.text }));
+  return page.headings.map(({ title }) => page.section(title).intro).filter((section) => section.codes('sh').length > 0).map((section) => {
+    const [commands, ...others] = section.codes('sh');
+    assert.equal(others.length, 0, `${section.name} must have one sh block`);
+    return { name: section.anchors[0], commands, text: section.text };
+  });
 }
 
 /** The text of a step, with the tables that its commands printed in place of its own. */

@@ -8,7 +8,6 @@ import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { Process } from './cluster/process.mjs';
 import { sleep } from './cluster/sh.mjs';
-import { readPage } from './markdown.mjs';
 import { until } from './wait.mjs';
 
 const { GLBPD, SITE_DIR } = process.env;
@@ -17,7 +16,6 @@ const START_MS = 60000;
 const SETTLE_MS = 4000;
 const SHARED_MS = 200;
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
-const page = readPage('docs/health.md');
 let nextPort = 21000;
 
 /** The working tree's client, as one module. */
@@ -25,13 +23,8 @@ export const CLIENT_FILE = join(SITE_DIR, 'client.mjs');
 buildSync({ entryPoints: [path('../../client/src/index.ts')], outfile: CLIENT_FILE, bundle: true, format: 'esm' });
 export const { createGlbp } = await import(CLIENT_FILE);
 
-/** A section of the page: its code, the file that the code's first line names, and a lookup of the code in its prose. */
-export function section(heading) {
-  const part = page.section(heading);
-  const [code] = part.codes();
-  const advice = (text) => part.spans.find((span) => span.includes(text)) ?? assert.fail(`${part.name} has no code with "${text}"`);
-  return { code, file: /^\/\/ (\S+)/.exec(code)?.[1], advice };
-}
+/** The file that a block's first line names. */
+export const fileOf = (code) => /^\/\/ (\S+)/.exec(code)[1];
 
 /** The source of what the page leaves to its reader. `ready` returns both plain values and promises, since the entry must take either. */
 export const SITE_AND_READY = `

@@ -1,18 +1,19 @@
 // The files of the HTTPS setup, as docs/https.md and docs/variants.md print them.
 import assert from 'node:assert/strict';
+import { codeBlock, codeBlocks } from './manual.mjs';
 import { readPage } from './markdown.mjs';
 
 const variants = readPage('docs/variants.md');
 const nginxLines = variants.section("nginx's lines");
 
 /** The `server` blocks of an existing site and of a new host, with the two includes that `glbpd-setup --client` fills. */
-export const SHOP_WITH_INCLUDES = readPage('docs/https.md').code({ containing: '# shop.conf' });
-export const BFF_WITH_INCLUDES = variants.code({ containing: '# bff.conf' });
+export const SHOP_WITH_INCLUDES = codeBlock('https-shop-nginx');
+export const BFF_WITH_INCLUDES = codeBlock('new-host-nginx');
 
 /** What "The files by hand" puts in place of those includes, and its `gateway.json`. */
-export const FIVE_LINES = nginxLines.code({ language: 'nginx' }).replace(/^#.*\n/, '');
+export const FIVE_LINES = codeBlock('by-hand-nginx').replace(/^#.*\n/, '');
 export const API_LINE = nginxLines.spans.find((span) => span.startsWith('error_page 413')) ?? assert.fail("docs/variants.md has no line for the API's location");
-export const AGENT_FILE = variants.code({ containing: '// gateway.json' });
+export const AGENT_FILE = codeBlock('by-hand-config');
 
 /** @type {(block: string) => string} */
 const byHand = (block) => block.replace(/^.*include glbpd\/server.*\n/m, '').replace('\n\n', () => `\n\n${FIVE_LINES}\n`).replace(/include glbpd\/api.*/, API_LINE);
@@ -22,7 +23,7 @@ export const SHOP_BY_HAND = byHand(SHOP_WITH_INCLUDES);
 export const BFF_BY_HAND = byHand(BFF_WITH_INCLUDES.replace(/^.*server_name .*\n/m, ''));
 
 /** `src/http.ts` during the trial, and when the client is on for everyone. */
-export const TRIAL_CLIENT = readPage('docs/https.md').code({ containing: '// src/http.ts' });
+export const TRIAL_CLIENT = codeBlock('https-client');
 export const LIVE_CLIENT = TRIAL_CLIENT.replace(/^ *enabled: .*\n/m, '');
 
 /**
@@ -32,4 +33,4 @@ export const LIVE_CLIENT = TRIAL_CLIENT.replace(/^ *enabled: .*\n/m, '');
 export const withEntry = (code, entry) => code.replaceAll(/(?<=from 'glbp-client)(\/lazy)?/g, entry === 'lazy' ? '/lazy' : '');
 
 /** The lines with `agents` and `gateways` for a web page on a CDN, and its hints. */
-export const [CDN_LISTS, CDN_HINTS] = variants.section('A web page on a CDN').codes();
+export const [CDN_LISTS, CDN_HINTS] = codeBlocks('cdn-lists', 'cdn-hints');

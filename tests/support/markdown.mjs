@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** Other systems provide the npm package, in NODE_PATH. */
 const DEBIAN_MODULE = '/usr/share/nodejs/markdown-it';
 const parser = createRequire(import.meta.url)(existsSync(DEBIAN_MODULE) ? DEBIAN_MODULE : 'markdown-it')({ html: true });
@@ -58,23 +58,17 @@ export class Markdown {
     return found[0];
   }
 
-  /** The fenced code blocks, also those in lists: [{ language, code, line }]. The code ends with a newline. */
+  /** The fenced code blocks, also those in lists: [{ language, name, code, line }]. The code ends with a newline. See manual.mjs for the name. */
   get blocks() {
-    return this.#tokens.filter(({ type }) => type === 'fence')
-      .map(({ info, content, map }) => ({ language: info.trim(), code: content, line: map[0] + 1 }));
+    return this.#tokens.filter(({ type }) => type === 'fence').map(({ info, content, map }) => {
+      const [, language, name] = /^(.*?)(?: name=([\w-]+))?$/.exec(info.trim());
+      return { language, name, code: content, line: map[0] + 1 };
+    });
   }
 
-  /** The code of each block, or of each block in that language. */
+  /** The code of each block, or of each block in that language. For a rule about all blocks; a test of one block asks for its name. */
   codes(language) {
     return this.blocks.filter((block) => language === undefined || block.language === language).map(({ code }) => code);
-  }
-
-  /** The code of the only block that is in that language and contains that text. Both are optional. */
-  code({ language, containing = '' } = {}) {
-    const found = this.codes(language).filter((code) => code.includes(containing));
-    const wanted = `${language ?? 'code'} block${containing && ` with "${containing}"`}`;
-    assert.equal(found.length, 1, `${this.name} must have one ${wanted}, but has ${found.length}`);
-    return found[0];
   }
 
   /** The text of each `code span` outside the blocks. */

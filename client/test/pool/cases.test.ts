@@ -10,6 +10,8 @@ const DOCS = new URL('../../../docs/', import.meta.url)
 const AGENT = new URL('../../../tests/golden/pool/', import.meta.url)
 const json = (file: string, folder: URL): unknown => JSON.parse(readFileSync(new URL(file, folder), 'utf8'))
 const names = (folder: URL) => readdirSync(folder).filter((name) => name.endsWith('.json'))
+/** Like that of tests/support/manual.mjs, which needs a Markdown parser that the client lacks. */
+const codeBlock = (name: string) => readFileSync(new URL('pool.md', DOCS), 'utf8').split(` name=${name}\n`)[1]!.split('```')[0]!
 
 /** One file of docs/pool-cases; docs/pool.md says how to run it. */
 interface Case {
@@ -61,7 +63,6 @@ describe('docs/pool.schema.json', () => {
     expect(valid(json(name, AGENT)) || valid.errors).toBe(true)
   })
   it('holds for the example of docs/pool.md', () => {
-    const [, example] = readFileSync(new URL('pool.md', DOCS), 'utf8').split(/```json\n|```/)
-    expect(valid(JSON.parse(example!)) || valid.errors).toBe(true)
+    expect(valid(JSON.parse(codeBlock('pool-example'))) || valid.errors).toBe(true)
   })
 })

@@ -3,7 +3,7 @@ import { withSite } from '../../support/browser/site.mjs';
 import { writeKey } from '../../support/cluster/faults.mjs';
 import { run } from '../../support/cluster/sh.mjs';
 import { hostClass, replaced } from '../../support/experiments/crowd.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { startBalancer } from './balancers.mjs';
 import { NGINX_LIMITS, reloadNginx } from './nginx.mjs';
 import { workMsAt } from './traffic.mjs';
@@ -37,9 +37,8 @@ function queueingHost({ weights, workers, steps }, withGlbpd) {
 
 /** The remedy of docs/runbook.md. */
 function limitRequests({ nginx, dir, address }) {
-  const remedy = readPage('docs/runbook.md').section('Limit the requests in nginx');
-  const upstream = remedy.code({ containing: 'upstream' }).replace('127.0.0.1', address);
-  reloadNginx(nginx, dir, [[/^server \{/m, `${upstream}\n$&`], [/location \/ \{ proxy_pass [^}]+\}/, remedy.code({ containing: 'location' })]]);
+  const upstream = codeBlock('limit-upstream').replace('127.0.0.1', address);
+  reloadNginx(nginx, dir, [[/^server \{/m, `${upstream}\n$&`], [/location \/ \{ proxy_pass [^}]+\}/, codeBlock('limit-location')]]);
 }
 
 /** The command of docs/deploys.md, which stops if glbpctl fails. That is a result, and no error of the benchmark. */

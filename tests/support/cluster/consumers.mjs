@@ -3,6 +3,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { codeBlock, codeBlocks } from '../manual.mjs';
 import { nginxTempPaths } from '../nginx.mjs';
 import { until } from '../wait.mjs';
 import { makeCertificate } from './certificate.mjs';
@@ -99,8 +100,10 @@ export function consumerTest(name, options, run) {
   });
 }
 
-/** Ports: 9104 proxies, 9101 has the statistics, 9105 the runtime API. nth: which recipe. SIGUSR2 reloads it. */
-export function startHaproxy(tools, nth, changes = []) {
+export const [HAPROXY_AGENT_CHECK, HAPROXY_DISCOVERY] = codeBlocks('tools-haproxy-agent-check', 'tools-haproxy-dns');
+
+/** Ports: 9104 proxies, 9101 has the statistics, 9105 the runtime API. backend: the manual's lines. SIGUSR2 reloads it. */
+export function startHaproxy(tools, backend = HAPROXY_AGENT_CHECK, changes = []) {
   const file = tools.file('haproxy.cfg', `
 global
     stats socket ipv4@127.0.0.1:9105 level admin
@@ -116,7 +119,7 @@ listen stats
 frontend shop
     bind 127.0.0.1:9104
     default_backend web
-${recipe('modes/tools.md', 'HAProxy', changes, nth)}`);
+${recipe(backend, changes)}`);
   return tools.start('haproxy', '-W', '-db', '-f', file);
 }
 
@@ -149,12 +152,12 @@ http {
 
 /** Proxies on port 9102. The config includes files named extra*. */
 export async function startNginx(tools, trusted = makeCertificate(join(tools.dir, 'ca'), 'ca.test').cert) {
-  const step = (nth, ...changes) => recipe('modes/tools.md', 'nginx', [['/etc/nginx', tools.dir], ...changes], nth);
-  await tools.output(['sh', '-c', step(0)]);
-  const server = step(1, ['listen 80', 'listen 127.0.0.1:9102'], ['/etc/ssl/certs/ca-certificates.crt', trusted]);
+  const step = (code, ...changes) => recipe(code, [['/etc/nginx', tools.dir], ...changes]);
+  await tools.output(['sh', '-c', step(codeBlock('tools-nginx-fetch'))]);
+  const server = step(codeBlock('tools-nginx-server'), ['listen 80', 'listen 127.0.0.1:9102'], ['/etc/ssl/certs/ca-certificates.crt', trusted]);
   tools.start('nginx', '-c', nginxConfig(tools, 'nginx', `include ${tools.dir}/extra*;\n${server}`));
   await until('nginx to proxy', () => tools.get('http://127.0.0.1:9102/api/who'));
-  tools.start('sh', tools.file('follow', step(2)));
+  tools.start('sh', tools.file('follow', step(codeBlock('tools-nginx-follow'))));
 }
 
 /** Resolves with a function that returns the sorted records of a query. */
@@ -173,7 +176,7 @@ server:
 stub-zone:
     name: "."  # never the real root servers
     stub-addr: 10.77.0.1@5300
-${recipe('modes/tools.md', 'DNS')}
+${codeBlock('tools-unbound')}
 ${extra}`));
   const dig = async (...query) => (await tools.output(['dig', '+short', '@127.0.0.1', ...query]))
     .split('\n').filter(Boolean).sort();
@@ -183,7 +186,7 @@ ${extra}`));
 
 /** Its API is on port 9103. changes: further replacements in the recipe. */
 export function startPrometheus(tools, changes = []) {
-  const file = tools.file('prometheus.yml', recipe('modes/tools.md', 'Prometheus', [['interval: 5s', 'interval: 1s'], ...changes]));
+  const file = tools.file('prometheus.yml', recipe(codeBlock('tools-prometheus'), [['interval: 5s', 'interval: 1s'], ...changes]));
   tools.start('prometheus', `--config.file=${file}`, `--storage.tsdb.path=${tools.dir}/data`,
     '--web.listen-address=127.0.0.1:9103');
 }
@@ -192,26 +195,26 @@ export function startPrometheus(tools, changes = []) {
 export function startRegistries(tools) {
   const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
   process.env.NODE_PATH = path('../../node_modules');
-  tools.start('node', tools.file('consul.cjs', recipe('modes/tools.md', 'Consul')));
-  tools.start('node', path('envoy.mjs'), tools.file('envoy.json', recipe('modes/tools.md', 'Envoy')));
+  tools.start('node', tools.file('consul.cjs', codeBlock('tools-consul-node')));
+  tools.start('node', path('envoy.mjs'), tools.file('envoy.json', codeBlock('tools-envoy')));
 }
 
 /** Listens on port 5353. */
 export function startDnsmasq(tools) {
   tools.start('dnsmasq', '--keep-in-foreground', '--port=5353', '--no-resolv', '--pid-file', '--user=root',
-    `--conf-file=${tools.file('dnsmasq.conf', recipe('modes/tools.md', 'DNS', [], 1))}`);
+    `--conf-file=${tools.file('dnsmasq.conf', codeBlock('tools-dnsmasq'))}`);
 }
 
 /** Proxies on port 80. It needs startDnsmasq(). */
 export function startCaddy(tools) {
-  const file = tools.file('Caddyfile', `{\nadmin off\n}\n${recipe('modes/tools.md', 'Caddy', [['127.0.0.1:53', '127.0.0.1:5353']])}`);
+  const file = tools.file('Caddyfile', `{\nadmin off\n}\n${recipe(codeBlock('tools-caddy'), [['127.0.0.1:53', '127.0.0.1:5353']])}`);
   Object.assign(process.env, { XDG_CONFIG_HOME: tools.dir, XDG_DATA_HOME: tools.dir });
   tools.start('caddy', 'run', '--config', file);
 }
 
 /** HAProxy in front of the agents, for Consul clients that take one address. */
 export async function startAgentProxy(tools, changes = []) {
-  const config = recipe('modes/tools.md', 'Consul', changes, 1);
+  const config = recipe(codeBlock('tools-consul-haproxy'), changes);
   tools.start('haproxy', '-db', '-f', tools.file('agents.cfg', config));
   await until('the proxy', () => tools.get(`http://${/bind (\S+)/.exec(config)[1]}/ready`));
 }
@@ -221,12 +224,12 @@ export const isInstalled = (program) => spawnSync('sh', ['-c', 'command -v "$0"'
 
 /** Read its list with lastLine('consul'). */
 export function startConsulWatch(tools, changes = []) {
-  tools.start(...recipe('modes/tools.md', 'Consul', changes, 2).trim().split(' '));
+  tools.start(...recipe(codeBlock('tools-consul-watch'), changes).trim().split(' '));
 }
 
 /** Proxies on port 80. */
 export function startTraefik(tools) {
-  tools.file('glbpd.yml', recipe('modes/tools.md', 'Traefik', [], 1));
-  const config = recipe('modes/tools.md', 'Traefik', [['/etc/traefik', tools.dir], ['{{ .Name }}.example.com', '127.0.0.1']]);
+  tools.file('glbpd.yml', codeBlock('tools-traefik-dynamic'));
+  const config = recipe(codeBlock('tools-traefik-static'), [['/etc/traefik', tools.dir], ['{{ .Name }}.example.com', '127.0.0.1']]);
   tools.start('traefik', `--configFile=${tools.file('traefik.yml', `${config}global: { checkNewVersion: false }\n`)}`);
 }

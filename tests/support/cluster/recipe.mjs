@@ -1,12 +1,10 @@
 // The configs that the documentation gives, so that tests run what operators copy.
 import assert from 'node:assert/strict';
-import { readPage } from '../markdown.mjs';
 
-/** The code of that chapter of docs/PAGE, with [from, to] replaced. nth: 0 is its first code. */
-export function recipe(page, chapter, changes = [], nth = 0) {
-  const { code } = readPage(`docs/${page}`).section(chapter).blocks[nth];
+/** The code of a block, with [from, to] replaced. */
+export function recipe(code, changes = []) {
   return changes.reduce((changed, [from, to]) => {
-    assert.ok(changed.includes(from), `${chapter}: ${from}`);
+    assert.ok(changed.includes(from), `the block no longer has ${from}`);
     return changed.replaceAll(from, to);
   }, code);
 }

@@ -1,14 +1,14 @@
 // Hosts whose nginx presents the site's certificate to the tls:// check of the manual.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { readPage } from '../markdown.mjs';
+import { codeBlock } from '../manual.mjs';
 import { eventually, until } from '../wait.mjs';
 import { makeCertificate } from './certificate.mjs';
 import { nginxConfig } from './consumers.mjs';
 import { writeKey } from './faults.mjs';
 import { attempt } from './installed.mjs';
 
-export const TLS_CHECK = JSON.parse(readPage('docs/modes/setup.md').section('By hand').code({ language: 'json' })).groups[0].checks[1];
+export const TLS_CHECK = JSON.parse(codeBlock('setup-config')).groups[0].checks[1];
 export const SITE = TLS_CHECK.server_name;
 export const EXPIRED = { days: 90, since: 91 };
 

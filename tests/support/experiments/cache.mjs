@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { Process } from '../cluster/process.mjs';
 import { recipe } from '../cluster/recipe.mjs';
 import { now, sleep } from '../cluster/sh.mjs';
+import { codeBlock } from '../manual.mjs';
 import { nginxTempPaths } from '../nginx.mjs';
 import { until } from '../wait.mjs';
 
@@ -33,7 +34,7 @@ http {
     log_subrequest on;
     log_format asked $upstream_addr;
     access_log ${asked} asked;
-${recipe('http.md', 'Behind a proxy or a CDN', [['/var/cache/nginx/glbp', `${dir}/cache`]])}}`);
+${recipe(codeBlock('pool-cache-nginx'), [['/var/cache/nginx/glbp', `${dir}/cache`]])}}`);
   const process = new Process(cluster.net.argv(ON, ['nginx', '-c', file]), { log: join(dir, 'out.log') });
   await until('nginx to start', () => existsSync(join(dir, 'nginx.pid'))); // written when it listens
   return { process, asked };

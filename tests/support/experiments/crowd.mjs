@@ -5,7 +5,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Host, withSite } from '../browser/site.mjs';
 import { Process } from '../cluster/process.mjs';
-import { section } from '../health-route.mjs';
+import { codeBlock } from '../manual.mjs';
 import { withSiteNames } from '../nginx.mjs';
 import { installNodeEntry } from '../node-entry.mjs';
 import { until } from '../wait.mjs';
@@ -41,7 +41,7 @@ export function replaced(text, pattern, replacement) {
 
 /** The manual's call, or else the `cors` package with the given route. */
 function bffSource({ site, address }, { route, database }) {
-  const printed = section('Node').code;
+  const printed = codeBlock('health-node');
   const gateway = route === undefined ? replaced(printed, /database\.query\(.*\)/, 'isReady()') : `app.listen(3000, '127.0.0.1')`;
   const cors = `import cors from 'cors'\napp.use(cors({ origin: ['https://shop.example.com'], credentials: true, maxAge: 7200 }))`;
   const parts = [EXPRESS, database, ...route === undefined ? [] : [cors, route], ORDERS, replaced(gateway, /127\.0\.0\.1/, address)];

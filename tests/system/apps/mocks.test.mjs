@@ -7,6 +7,7 @@ import { after, test } from 'node:test';
 import { promisify } from 'node:util';
 import { launch } from '../../support/browser/engines.mjs';
 import { run } from '../../support/cluster/sh.mjs';
+import { codeBlock, codeBlocks } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { library, PROJECT } from './lib/project.mjs';
 import { change, plainProxy, startShop } from './lib/shop.mjs';
@@ -79,7 +80,7 @@ test('Mock.js: a POST that is mocked with a regular expression stays in the page
 async function runPrintedTest(t, edit) {
   const { dir, received } = await startSite(t, { edit: (recipes) => void (recipes['fake.ts'] = edit(recipes['fake.ts'])) });
   mkdirSync(join(dir, 'components'));
-  writeFileSync(join(dir, 'components/GreetButton.vue'), readPage('docs/tutorial.md').code({ language: 'vue' }));
+  writeFileSync(join(dir, 'components/GreetButton.vue'), codeBlock('tutorial-button'));
   writeFileSync(join(dir, 'vitest.config.js'), "import vue from '@vitejs/plugin-vue'; export default { plugins: [vue()] }");
   const args = ['run', '--reporter=json', '--outputFile=report.json', '--testTimeout=60000'];
   const { stderr } = await promisify(execFile)(join(PROJECT, 'node_modules/.bin/vitest'), args, { cwd: dir }).catch((error) => error);
@@ -101,15 +102,14 @@ test('testing components: it fails without the last line of fake.ts', async (t) 
 
 /** The app of docs/tutorial.md, by file name. Its client has the `production` of the recipe for development, and chooses with `line`. */
 function startPageApp(dir, line) {
-  const step = readPage('docs/tutorial.md').section('Add the client to the app');
-  const [http, forMain] = step.codes('ts');
+  const [http, forMain] = codeBlocks('tutorial-http', 'tutorial-plugin');
   const [imports, use] = forMain.split('\n\n');
   const [production] = /^const production.*?^\}\n/ms.exec(readFileSync(join(dir, 'api.ts'), 'utf8'));
   return {
     'package.json': '{ "type": "module" }',
     'index.html': '<!doctype html><div id="app"></div><script type="module" src="/src/main.ts"></script>',
     'src/http.ts': change(change(http, /^ *agents: .*\n/m, line), /^export const glbp/m, `${production}$&`),
-    'src/components/GreetButton.vue': step.code({ language: 'vue' }),
+    'src/components/GreetButton.vue': codeBlock('tutorial-button'),
     'src/main.ts': `${imports}
       import { createApp } from 'vue'
       import GreetButton from './components/GreetButton.vue'
@@ -142,7 +142,7 @@ async function runPrintedBrowserTest(t, { line, withProxy }) {
 }
 
 const page = readPage('client/recipes.md');
-const [DEVELOPMENT_LINE] = /^.*import\.meta\.env\.DEV.*\n/m.exec(page.section('Development').code({ language: 'ts' }));
+const [DEVELOPMENT_LINE] = /^.*import\.meta\.env\.DEV.*\n/m.exec(codeBlock('client-development'));
 const CONDITION = page.section('Testing the built app').spans.find((span) => span.startsWith('import.meta.env.'));
 
 for (const [config, withProxy] of [['no proxy', false], ['a proxy to a backend that does not run', true]]) {

@@ -10,7 +10,7 @@ import {
 } from '../../support/cluster/site-certificates.mjs';
 import { within } from '../../support/cluster/testing.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { eventually } from '../../support/wait.mjs';
 
 const HANDSHAKE_PERIOD_MS = 5000;
@@ -18,7 +18,7 @@ const EXPIRY_WAIT_MS = 3000;
 const DAY_S = 86400;
 const ALL = [100, 100, 100];
 const EXPIRED_HERE = /the gateway's certificate for shop\.example\.com expired on 2[-\d]+, so clients reject it: renew it/;
-const BFF_2_EXPIRED = readPage('docs/modes/setup.md').section('Expired certificates').code().trim();
+const BFF_2_EXPIRED = codeBlock('expired-certificate-warning').trim();
 const NO_HANDSHAKE = /check tls:\/\/127\.0\.0\.1:443 \(check2\) connects, but cannot read the certificate \(no handshake: .+\): compare/;
 const rejectsOthers = (listen) => `server { ${listen} ssl_reject_handshake on; }`;
 
@@ -122,7 +122,7 @@ describe('certificates', SIDE_BY_SIDE, () => {
 
   consumerTest('a handshake that fails, or gets another certificate, only warns', OPTIONS, async (cluster, tools) => {
     const [rejects, misnamed, proxied] = cluster.hosts;
-    const guide = readPage('docs/modes/tools.md').section('With the PROXY protocol').code({ language: 'nginx' });
+    const guide = codeBlock('proxy-protocol-nginx');
     rejects.config.groups[0].checks[1].server_name = 'shop.example.org';
     await startWith(cluster, tools, [
       { servers: rejectsOthers('listen 443 ssl default_server;') },

@@ -5,11 +5,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { until } from '../../support/wait.mjs';
 
 const KEYS = [1, 2].map(() => randomBytes(32).toString('hex'));
-const EVICTION = readPage('docs/security.md').section('After a compromise').code({ language: 'sh', containing: 'glbpctl pool' });
+const EVICTION = codeBlock('compromise-evict');
 
 function setKeys(config, ids) {
   const keys = ids.map((id) => {

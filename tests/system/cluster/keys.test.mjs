@@ -9,11 +9,11 @@ import { HELLO_MS } from '../../support/cluster/config.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { converged, takeovers, wrongs } from '../../support/cluster/predicates.mjs';
 import { now, run, sleep } from '../../support/cluster/sh.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlocks } from '../../support/manual.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 
 const KEYS = [1, 2].map(() => randomBytes(32).toString('hex'));
-const FIRST_KEY_STEPS = readPage('docs/security.md').section('Give a running cluster its first key').codes('json')
+const FIRST_KEY_STEPS = codeBlocks('first-key-permissive', 'first-key-required')
   .map((code) => {
     const { keys, mode } = JSON.parse(`{${code}}`).auth;
     return [keys.map(({ id }) => id), mode];

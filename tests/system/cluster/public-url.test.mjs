@@ -7,6 +7,7 @@ import { consumerTest, nginxConfig } from '../../support/cluster/consumers.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { converged, weighs, wrongs } from '../../support/cluster/predicates.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
 
@@ -39,8 +40,8 @@ async function startBehindProxies(cluster, tools, server) {
 }
 
 consumerTest('the checks of docs/modes/setup-client.md notice when nginx dies', hosts(2, 'https'), async (cluster, tools) => {
-  const [checks, translated] = ['docs/modes/setup-client.md', 'docs/modes/setup-client.zh.md'].map((name) =>
-    JSON.parse(readPage(name).code({ containing: '"checks"' })).groups[0].checks);
+  const chinese = readPage('docs/modes/setup-client.zh.md').blocks.find(({ name }) => name === 'setup-client-config').code;
+  const [checks, translated] = [codeBlock('setup-client-config'), chinese].map((code) => JSON.parse(code).groups[0].checks);
   assert.deepEqual(translated, checks);
   const { cert, key } = makeCertificate(join(tools.dir, 'site'), 'bff.example.com');
   for (const host of cluster.hosts) {

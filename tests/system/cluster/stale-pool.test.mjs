@@ -5,11 +5,10 @@ import { ip4 } from '../../support/cluster/net.mjs';
 import { converged } from '../../support/cluster/predicates.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { until } from '../../support/wait.mjs';
 
-const REMEDY = readPage('docs/runbook.md').section('An agent serves an old pool');
-const ROUTES = [REMEDY.code({ containing: '10.0.0.0/24' }), REMEDY.code({ containing: '224.0.0.0/4' })];
+const ROUTES = [codeBlock('mtu-subnet-route'), codeBlock('mtu-multicast-route')];
 const PATH_MTU = 1100;
 const LONGER_THAN_ITS_WAIT_MS = 13_000;
 

@@ -8,7 +8,7 @@ import { GLBPD } from '../../support/cluster/cluster.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { now, run, sleep } from '../../support/cluster/sh.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { until } from '../../support/wait.mjs';
 
 const NAME = 'bff-1.shop.example.com';
@@ -100,7 +100,7 @@ class Clients {
 
 /** The hook of docs/config.md for certbot, with the files of this host, and no user of its own. */
 function hook(host, next, name = NAME) {
-  const code = readPage('docs/config.md').code({ language: 'sh', containing: '$RENEWED_LINEAGE' });
+  const code = codeBlock('tls-renewal-hook');
   const lineage = join(host.dir, 'live', name);
   mkdirSync(lineage, { recursive: true });
   copyFileSync(next.cert, join(lineage, 'fullchain.pem'));

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  consumerTest, isInstalled, startAgentProxy, startCaddy, startConsulWatch, startDnsmasq, startHaproxy, startNginx,
+  consumerTest, HAPROXY_DISCOVERY, isInstalled, startAgentProxy, startCaddy, startConsulWatch, startDnsmasq, startHaproxy, startNginx,
   startPrometheus, startRegistries, startTraefik, startUnbound,
 } from '../../support/cluster/consumers.mjs';
 import { attempt } from '../../support/cluster/installed.mjs';
@@ -37,7 +37,7 @@ async function loseThenDrain(cluster, lost, readers, duringLoss) {
 }
 
 async function dnsClients(cluster, tools, lost) {
-  startHaproxy(tools, 1);
+  startHaproxy(tools, HAPROXY_DISCOVERY);
   startDnsmasq(tools);
   const dig = await startUnbound(tools);
   await loseThenDrain(cluster, lost, {

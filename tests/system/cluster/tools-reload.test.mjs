@@ -1,9 +1,8 @@
 // HAProxy forgets the pool when it reloads. Each recipe of docs/modes/tools.md is compared with itself without the lines for that.
 import assert from 'node:assert/strict';
-import { consumerTest, haproxyServer, haproxyServers, startHaproxy } from '../../support/cluster/consumers.mjs';
+import { consumerTest, HAPROXY_AGENT_CHECK, HAPROXY_DISCOVERY, haproxyServer, haproxyServers, startHaproxy } from '../../support/cluster/consumers.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 
-const [AGENT_CHECK, DISCOVERY] = [0, 1];
 const without = (line) => [line, `# ${line}`];
 
 function patch(config) {
@@ -38,7 +37,7 @@ async function reloadUnderLoad(tools, haproxy) {
 
 async function discovery(tools) {
   const start = async (changes) => {
-    const haproxy = startHaproxy(tools, DISCOVERY, changes);
+    const haproxy = startHaproxy(tools, HAPROXY_DISCOVERY, changes);
     await until('two servers', async () => (await haproxyServers(tools)).filter(({ state }) => state === 'up').length === 2);
     return haproxy;
   };
@@ -54,13 +53,13 @@ async function discovery(tools) {
 /** A reload is a start to the checks. Their interval is stretched here, so that a busy machine cannot blur the delay of the first. */
 async function agentCheck(tools) {
   const stretched = ['agent-inter 500ms', 'agent-inter 1h'];
-  const control = startHaproxy(tools, AGENT_CHECK, [stretched, without('max-spread-checks')]);
+  const control = startHaproxy(tools, HAPROXY_AGENT_CHECK, [stretched, without('max-spread-checks')]);
   await eventually(async () => assert.match(await tools.get('http://127.0.0.1:9104/api/who?[1-3]'), /bff-3/));
   assert.deepEqual(await reloadUnderLoad(tools, control), ['bff-1', 'bff-2', 'bff-3', 'status 200']);
   assert.deepEqual(await haproxyServer(tools, 'bff-3'), { state: 'up', weight: 100 });
   await control.end();
 
-  const haproxy = startHaproxy(tools, AGENT_CHECK, [stretched]);
+  const haproxy = startHaproxy(tools, HAPROXY_AGENT_CHECK, [stretched]);
   const drained = () => eventually(async () => assert.deepEqual(await haproxyServer(tools, 'bff-3'), { state: 'up', weight: 0 }));
   await drained();
   await reloadUnderLoad(tools, haproxy);

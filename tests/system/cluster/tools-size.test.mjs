@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from '../../support/cluster/cluster.mjs';
 import {
-  haproxyServers, isInstalled, nginxConfig, startAgentProxy, startConsulWatch, startDnsmasq, startHaproxy, startNginx,
+  HAPROXY_DISCOVERY, haproxyServers, isInstalled, nginxConfig, startAgentProxy, startConsulWatch, startDnsmasq, startHaproxy, startNginx,
   startPrometheus, startRegistries, startTraefik, startUnbound, Tools,
 } from '../../support/cluster/consumers.mjs';
 import { until } from '../../support/wait.mjs';
@@ -72,7 +72,7 @@ async function untilUsing(readers, hosts) {
 async function followDrainAndRestart(cluster, tools) {
   const drained = cluster.hosts.at(-1);
   await startHosts(cluster, tools);
-  const startDiscovery = () => startHaproxy(tools, 1, [['bff 20', `bff ${HOSTS}`]]);
+  const startDiscovery = () => startHaproxy(tools, HAPROXY_DISCOVERY, [['bff 20', `bff ${HOSTS}`]]);
   const haproxy = startDiscovery();
   const readers = await startConsumers(tools);
   await untilUsing(readers, cluster.hosts);

@@ -1,11 +1,12 @@
 // Load balancers and registries follow the pool, with the configs of docs/modes/tools.md.
 import assert from 'node:assert/strict';
 import {
-  haproxyServer, nginxConfig, startHaproxy, startNginx, startPrometheus, startRegistries, Tools,
+  HAPROXY_DISCOVERY, haproxyServer, nginxConfig, startHaproxy, startNginx, startPrometheus, startRegistries, Tools,
 } from '../../support/cluster/consumers.mjs';
 import { recipe } from '../../support/cluster/recipe.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { now } from '../../support/cluster/sh.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 
@@ -66,7 +67,7 @@ async function leaves(tools, { name }) {
 function openWebSocket(tools) {
   const lines = readPage('docs/modes/tools.md').section('nginx').spans.find((span) => span.includes('$http_upgrade'));
   const changes = [['/etc/nginx', tools.dir], ['listen 80', 'listen 9106'], ['proxy_set_header Connection close;', lines]];
-  tools.start('nginx', '-c', nginxConfig(tools, 'sockets', recipe('modes/tools.md', 'nginx', changes, 1)));
+  tools.start('nginx', '-c', nginxConfig(tools, 'sockets', recipe(codeBlock('tools-nginx-server'), changes)));
   const headers = ['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13', `Sec-WebSocket-Key: ${'A'.repeat(22)}==`];
   return until('a response to the handshake', async () => /^HTTP\/1\.1 (\d+)/.exec(
     await tools.output(['curl', '-si', '-m', '1', ...headers.flatMap((header) => ['-H', header]), 'http://127.0.0.1:9106/live']))?.[1]);
@@ -101,7 +102,7 @@ clusterTest('HAProxy finds the hosts by DNS', { n: 3, spare: 1, patch: (config) 
       assert.equal(said, weight, `HAProxy has a weight of ${said} in all, not ${weight}`);
     }, 10000);
     try {
-      startHaproxy(tools, 1);
+      startHaproxy(tools, HAPROXY_DISCOVERY);
       await weighs(300);
       kept.ctl('weight', 'web', '50');
       await weighs(250);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { consumerTest, startUnbound } from '../../support/cluster/consumers.mjs';
 import { ip6 } from '../../support/cluster/net.mjs';
-import { recipe } from '../../support/cluster/recipe.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { until } from '../../support/wait.mjs';
 
 consumerTest('unbound resolves a mixed pool; it and dnsmasq skip an agent that withholds it', { patch(config, i) {
@@ -26,7 +26,7 @@ consumerTest('unbound resolves a mixed pool; it and dnsmasq skip an agent that w
 
   // dnsmasq queries all servers at once, and returns the first response that it accepts.
   tools.start('dnsmasq', '--keep-in-foreground', '--port=5353', '--no-resolv', '--pid-file', '--user=root',
-    `--conf-file=${tools.file('dnsmasq.conf', recipe('modes/tools.md', 'DNS', [], 1))}`);
+    `--conf-file=${tools.file('dnsmasq.conf', codeBlock('tools-dnsmasq'))}`);
   await until('dnsmasq', async () => (await dig('-p', '5353', 'glbp', 'NS')).includes('ns.glbp.'));
   for (let i = 0; i < 15; i++)
     assert.deepEqual(await dig('-p', '5353', `_s${i}._tcp.web.glbp`, 'SRV'), services(2, 3));

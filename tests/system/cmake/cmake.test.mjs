@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { run } from '../../support/cluster/sh.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 
 const dir = realpathSync(mkdtempSync(join(tmpdir(), 'glbp-cmake-')));
 after(() => rmSync(dir, { recursive: true }));
@@ -76,7 +76,7 @@ test('a plain build gives ctest the C tests', () => {
 });
 
 test('the printed installation builds no tests, and ctest fails with the command that adds them', () => {
-  const command = readPage('docs/install.md').section('Build from source').intro.code({ language: 'sh' });
+  const command = codeBlock('build-from-source');
   const [, options] = /^cmake -B build (.*?) &&.* --install build$/m.exec(command);
   run('cmake', ['-B', build, ...options.split(' ')]);
   assert.doesNotMatch(run('cmake', ['--build', build, '--target', 'help']), /unit-wire/);

@@ -7,16 +7,16 @@ import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { ADDRESS, allRight, heldBy, recipe, ROUTER, withEntrySite } from '../../support/entry/site.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { eventually } from '../../support/wait.mjs';
 
 const warns = (host, pattern) => eventually(async () => assert.match((await host.status()).warnings.join('\n'), pattern));
 const sees = (host, state) => eventually(async () =>
   assert.equal((await host.status()).groups[0].gateways.find(({ node }) => node === host.name).state, state));
 
-/** The shell code of docs/modes/entry.md that contains `text`, with each of `replacements` made. */
-function fromPage(text, replacements) {
-  let code = readPage('docs/modes/entry.md').code({ language: 'sh', containing: text });
+/** A block of docs/modes/entry.md, with each of `replacements` made. */
+function fromPage(block, replacements) {
+  let code = block;
   for (const [from, to] of Object.entries(replacements)) {
     assert.ok(code.includes(from), from);
     code = code.replaceAll(from, to);
@@ -72,7 +72,7 @@ async function drain(site, provider) {
 /** Both scripts use the recipe's function api. One has the lines of modes/entry.md, and the other pipes it into jq. */
 async function refusal({ hosts: [host], dir }, provider) {
   const head = readFileSync(recipe('floating-ip'), 'utf8').split('\ncase $1 in')[0];
-  const scripts = { page: fromPage('actions/assign', {}), pipe: 'api "$URL" | jq .floating_ip.server\n' };
+  const scripts = { page: codeBlock('floating-ip-script'), pipe: 'api "$URL" | jq .floating_ip.server\n' };
   for (const [name, body] of Object.entries(scripts))
     host.apply(name, ['--one', 'server', '--turn', '1', '--every', '1', write(dir, name, `${head}\n${body}`, 0o755)], host.providerEnv);
   await allRight([host], 2);
@@ -124,7 +124,7 @@ async function rehearsal(site, provider) {
   await allRight(site.hosts);
   // Stands in for `ssh HOST sudo`.
   const ssh = `ssh() { dir=${site.dir}/$1; shift 2; GLBPD_CONTROL=$dir/control.sock PATH=${dirname(GLBPCTL)} "$@"; }`;
-  const script = fromPage('serves the site', { ' bff-3"': '"', 'https://shop.example.com/': `http://${ADDRESS}:3000/` });
+  const script = fromPage(codeBlock('entry-rehearsal'), { ' bff-3"': '"', 'https://shop.example.com/': `http://${ADDRESS}:3000/` });
   const shell = new Process(site.network.client.argv('env', 'no_proxy=*', 'sh', '-ec', `${ssh}\n${script}`), { log: join(site.dir, 'rehearsal.log') });
   const { code } = await shell.exited;
   const output = shell.text();
@@ -244,7 +244,7 @@ async function dns(site) {
     assert.deepEqual(output.trim().split('\n').sort(), expected);
   });
   const [first] = site.hosts;
-  const lowerTtl = fromPage('GLBP_TTL=', {
+  const lowerTtl = fromPage(codeBlock('dns-lower-ttl'), {
     '/etc/glbpd/apply-dns.conf': write(site.dir, 'apply-dns.conf', `${env.join('\n')}\n`),
     '/usr/local/share/glbpd/recipes/dns-records': recipe('dns-records'),
     'GLBP_TTL=30': 'GLBP_TTL=1',

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { launch } from '../../support/browser/engines.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
 import { buildNuxt, serve, startGateways } from './lib/servers.mjs';
@@ -9,7 +10,7 @@ import { buildNuxt, serve, startGateways } from './lib/servers.mjs';
 /** The recipe's plugin with these gateways, and its call of `useFetch`. */
 function recipe(gateways) {
   const section = readPage('client/recipes.md').section('Nuxt');
-  const plugin = section.codes('js')[0].replace(/gateways: \[.*?\]/, `gateways: ${JSON.stringify(gateways.map(({ url }) => url))}`);
+  const plugin = codeBlock('client-nuxt').replace(/gateways: \[.*?\]/, `gateways: ${JSON.stringify(gateways.map(({ url }) => url))}`);
   assert.doesNotMatch(plugin, /example\.com/);
   return { plugin, call: section.spans.find((span) => span.startsWith('useFetch(')) };
 }

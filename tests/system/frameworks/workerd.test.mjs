@@ -4,14 +4,14 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { startSingleAgent } from '../../support/single-agent.mjs';
 import { until } from '../../support/wait.mjs';
 import { folder, PROJECT, serve, startGateways } from './lib/servers.mjs';
 
 // The binary itself. The package's command can be a wrapper, whose child would outlive the test.
 const WORKERD = createRequire(join(PROJECT, 'package.json'))('workerd').default;
-const [KEEP_ALIVE] = /ctx\.waitUntil.*/.exec(readPage('docs/client.md').section('workerd').code({ language: 'js' }));
+const [KEEP_ALIVE] = /ctx\.waitUntil.*/.exec(codeBlock('workerd-client'));
 
 const worker = (options, start) => `
 import { createGlbp } from 'glbp.js'

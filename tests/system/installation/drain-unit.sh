@@ -233,7 +233,7 @@ fault_own_stop_without_unit() {
 }
 
 fault_one_group() {
-    on 1 sh -ec "$(node tests/support/code-blocks.mjs docs/deploys.md --containing GROUP=)" &&
+    on 1 sh -ec "$(node tests/support/code-blocks.mjs drain-unit-group)" &&
         on 1 systemctl stop bff && drained_are web && on 1 systemctl start bff && until_true 30 drained_are
     local status=$?
     on 1 rm /etc/glbpd/drain-bff.conf && return $status

@@ -165,7 +165,7 @@ normalize_config() {
 # The section "By hand" shows what the command has left on bff-1. On the others, only the peers differ.
 matches_by_hand() {
     local host unit
-    node tests/support/code-blocks.mjs docs/modes/setup.md --section 'By hand' --into "$dir/by-hand" || return 1
+    node tests/support/code-blocks.mjs --into "$dir/by-hand" setup-health-nginx setup-config || return 1
     for host in 1 2 3; do
         diff <(sed "s/\"10.0.0.$host\"/\"10.0.0.1\"/" "$dir"/by-hand/*.json | normalize_config) <(on $host grep -v '^ *//' /etc/glbpd/gateway.json | normalize_config) &&
             on $host cat /etc/nginx/conf.d/glbpd-health.conf >"$dir/glbpd-health.conf" &&
@@ -188,8 +188,8 @@ follow_first_page() {
     for host in 1 2 3; do
         until_true 60 serves_site $host || return 1
     done
-    node tests/support/code-blocks.mjs docs/modes/setup.md --section '\d[.] .*' --into "$dir/blocks" || return 1
-    node tests/support/code-blocks.mjs docs/modes/setup.md --section 'Check and rehearse' --into "$dir/rehearsal" || return 1
+    node tests/support/code-blocks.mjs --into "$dir/blocks" setup-install setup-key setup-hosts setup-hosts-output || return 1
+    node tests/support/code-blocks.mjs --into "$dir/rehearsal" setup-check setup-stop-bff setup-stop-bff-output setup-curl-site || return 1
     with_old_users follow blocks && is_short || return 1
     get shop /api/orders >/dev/null || { echo "the address does not work after the last step"; return 1; }
     matches_by_hand && follow rehearsal || return 1
@@ -213,8 +213,11 @@ repeats_without_change() {
 
 follow_second_page() {
     local block
-    node tests/support/code-blocks.mjs docs/modes/setup-client.md --section 'Sites that need more' --into "$dir/listing" || return 1
-    node tests/support/code-blocks.mjs docs/modes/setup-client.md --section '\d[.] .*' --into "$dir/client-blocks" || return 1
+    node tests/support/code-blocks.mjs --into "$dir/listing" setup-client-list-nginx || return 1
+    node tests/support/code-blocks.mjs --into "$dir/client-blocks" \
+        setup-client-fetch-nginx setup-client-glbpd-conf setup-client-server-conf setup-client-copy-nginx setup-client-shop-nginx \
+        setup-client-shutdown-timeout setup-client-fetch-config setup-client-config setup-client-copy-config setup-client-doctor \
+        setup-client-cors-check setup-client-cors-output setup-client-create setup-client-axios || return 1
     follow listing && follow client-blocks || return 1
     ! run_script "$dir/listing/01.sh" | grep glbpd-health || { echo "the page lists lines of glbpd-health.conf as the site's"; return 1; }
     ! on 1 curl -s -m 1 http://10.0.0.2:8080/v1/catalog/nodes || { echo "the agent's port is open to other hosts"; return 1; }

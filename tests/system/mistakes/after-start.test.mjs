@@ -5,6 +5,7 @@ import { readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { AGENT_FILE, API_LINE, BFF_BY_HAND, FIVE_LINES } from '../../support/https-setup.mjs';
+import { codeBlock, codeBlocks } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { withCertificate } from '../../support/nginx.mjs';
 import { eventually } from '../../support/wait.mjs';
@@ -18,7 +19,7 @@ const SITE_FILE = '/etc/nginx/conf.d/shop.conf';
 const SHIPPED = readdirSync('deploy/install/nginx').map((name) => `'${resolve('deploy/install/nginx', name)}'`);
 
 const clientPage = readPage('docs/modes/setup-client.md');
-const [firstStep, differences] = [/^1\. /, 'After the HTTPS setup'].map((title) => clientPage.section(title));
+const differences = clientPage.section('After the HTTPS setup');
 
 /** It allows the page's origin, as the BFF of docs/tutorial.md does, and responds with the headers that `trust proxy` reads. */
 const BFF = `http.createServer((request, response) => request.resume().on('end', () => {
@@ -54,7 +55,7 @@ function siteBlock() {
   // The site has a virtual address, so the section tells it not to copy the read timeout. It names error_page only to have it deleted.
   const directives = differences.spans.filter((name) => /^\w+_\w+$/.test(name) && !['proxy_read_timeout', 'error_page'].includes(name));
   const copied = directives.flatMap((name) => BFF_BY_HAND.match(new RegExp(`^ *${name} .*\n`, 'm')) ?? []);
-  return withCertificate(firstStep.code({ containing: SITE_FILE }), ...CERTIFICATE)
+  return withCertificate(codeBlock('setup-client-shop-nginx'), ...CERTIFICATE)
     .replace('listen 443', 'listen 80; $&')
     .replace('location /api/ {\n', `$&${copied.join('')}proxy_set_header X-Forwarded-Host $glbpd_host;\n`);
 }
@@ -111,12 +112,12 @@ async function followSetupPage(site) {
 }
 
 async function followClientPage(site) {
-  for (const loop of firstStep.codes('sh')) await pasteAndSucceed(site, loop);
+  for (const loop of codeBlocks('setup-client-fetch-nginx', 'setup-client-copy-nginx')) await pasteAndSucceed(site, loop);
   for (const { root } of site.hosts) {
     await root.save(siteBlock());
     assert.match(await root.run(`nginx -t; ${RELOAD}`), /conflicting server name "bff-1\.shop\.example\.com"/); // the handover may reload at any time
     await root.run(differences.spans.find((span) => span.startsWith('sudo rm ')));
-    await root.run(`cat ${site.share('last-line', firstStep.code({ containing: 'worker_shutdown_timeout' }))} >>/etc/nginx/nginx.conf`);
+    await root.run(`cat ${site.share('last-line', codeBlock('setup-client-shutdown-timeout'))} >>/etc/nginx/nginx.conf`);
     assert.doesNotMatch(await root.run(`nginx -t; ${RELOAD}`), /warn/);
   }
 }
@@ -134,7 +135,7 @@ trial('the site of docs/https.md gets the address and the nginx files, and loses
   assert.deepEqual(await agentPids(), pids);
   await servesAtOldAddresses(site);
   await eventually(async () => assert.deepEqual(await hostsBehindAddress(site), ['bff-1', 'bff-2', 'bff-3']));
-  const check = clientPage.section(/^3\. /).code({ containing: 'glbpctl doctor' });
+  const check = codeBlock('setup-client-doctor');
   await untilDiagnosed(async () => assert.match(await pasteAndSucceed(site, check), /^nothing is wrong$/m));
   for (const path of ['/nginx/web?addresses', '/pool/web/../../nginx/web?addresses', '/v1/health/service/../../../pool/web'])
     assert.doesNotMatch(await request(site, 1, path), /10\.0\.0\./, path);
@@ -158,7 +159,7 @@ trial("a site with glbpd's five lines in its own block must delete them, and los
   await startAgents(site);
   await whileInUse(site, async () => {
     await followSetupPage(site);
-    for (const loop of firstStep.codes('sh')) await pasteAndSucceed(site, loop);
+    for (const loop of codeBlocks('setup-client-fetch-nginx', 'setup-client-copy-nginx')) await pasteAndSucceed(site, loop);
     for (const { root } of hosts) {
       await root.save(OWN_BLOCK.replace(FIVE_LINES, `${include}$&`), SITE_FILE);
       assert.match((await root.attempt('nginx -t')).output, /duplicate location/);

@@ -1,6 +1,6 @@
 // An operator who follows a remedy as it was printed: the lines, ports and commands come from the output.
 import assert from 'node:assert/strict';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { inSiteFile, RELOAD, STOP_NGINX, useCertificate } from './trial.mjs';
 
 /** @typedef {{ number: number, root: { run(script: string): Promise<string>, save(text: string, path: string): Promise<string> } }} Host */
@@ -69,7 +69,7 @@ export async function followListenRemedy({ root }, output) {
  */
 export async function followListenSection({ root }, output) {
   assert.match(output, /setup\.md#listen-on-all-addresses/);
-  const line = printed(readPage('docs/modes/setup.md').section('Listen on all addresses').code({ language: 'nginx' }), /^(.*;) +# new$/m);
+  const line = printed(codeBlock('setup-listen-everywhere'), /^(.*;) +# new$/m);
   await root.save(addToSite(await root.run(`cat ${SITE_FILE}`), [line]), SITE_FILE);
   await root.run(`${STOP_NGINX}; nginx`);
 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { runCommand } from './remedies.mjs';
@@ -16,7 +17,7 @@ const agentPids = (site) => site.each(({ root }) => root.run('cat /run/glbpd.pid
 
 /** Leaves what docs/tutorial.md leaves. */
 async function startAgents(site) {
-  const config = readPage('docs/tutorial.md').section('Start the agents').code({ containing: '"peers"' });
+  const config = codeBlock('tutorial-config');
   await site.each(async (host) => {
     await host.install();
     await host.root.save(config, '/etc/glbpd/gateway.json');

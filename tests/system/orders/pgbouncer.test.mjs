@@ -7,11 +7,10 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { Process } from '../../support/cluster/process.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { Postgres, UNPRIVILEGED } from '../../support/postgres.mjs';
 import { until } from '../../support/wait.mjs';
 
-const section = readPage('docs/idempotency.md').section('With PgBouncer');
 const dir = mkdtempSync(join(tmpdir(), 'glbp-orders-'));
 const database = new Postgres(dir);
 
@@ -51,7 +50,7 @@ after(async () => {
 });
 
 test("with both of the page's changes, the example has its timeouts, and with only one it does not", async () => {
-  const [ignoring, alterRole] = [section.code({ language: 'ini' }), section.code({ language: 'sql' })];
+  const [ignoring, alterRole] = [codeBlock('pgbouncer-config'), codeBlock('pgbouncer-role')];
   const direct = await timeoutsAt('5432');
   assert.deepEqual(direct, { idle: '5s', statement: '6500ms' });
   assert.deepEqual(await timeoutsThroughPgBouncer(ignoring), { idle: '0', statement: '0' });

@@ -7,13 +7,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Process } from '../../support/cluster/process.mjs';
+import { codeBlock, codeBlocks } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { Postgres } from '../../support/postgres.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 
 const EXAMPLE = 'deploy/orders';
 const page = readPage('docs/idempotency.md');
-const [createTables, startServer] = page.code({ containing: 'dist/server.js' }).trim().split('\n');
+const [createTables, startServer] = codeBlock('orders-start').trim().split('\n');
 const dir = mkdtempSync(join(tmpdir(), 'glbp-orders-'));
 const database = new Postgres(dir);
 const bffs = [];
@@ -83,17 +84,17 @@ after(async () => {
 test("the page's code is the example's", () => {
   const files = ['schema.sql', ...readdirSync(join(EXAMPLE, 'src')).map((name) => `src/${name}`)];
   const sources = files.map((file) => readFileSync(join(EXAMPLE, file), 'utf8'));
-  // pgbouncer.test.mjs runs the code of that section.
-  const forPgBouncer = page.section('With PgBouncer').codes();
+  // pgbouncer.test.mjs runs the code for PgBouncer.
+  const forPgBouncer = codeBlocks('pgbouncer-config', 'pgbouncer-role');
   const blocks = [...page.codes('ts'), ...page.codes('sql')].filter((code) => !forPgBouncer.includes(code));
-  assert.ok(blocks.length > 5);
+  assert.deepEqual(blocks, codeBlocks('orders-once', 'orders-place-order', 'orders-database-pool', 'orders-client', 'orders-form', 'orders-schema'));
   assert.deepEqual(blocks.filter((code) => !sources.some((source) => source.includes(code))), []);
 });
 
 test("the page's request prints the same order twice", async () => {
-  const command = page.code({ containing: 'curl' }).replace('http://127.0.0.1:3000', bff.url);
+  const command = codeBlock('orders-request').replace('http://127.0.0.1:3000', bff.url);
   const send = () => execFileSync('sh', ['-c', command], { encoding: 'utf8', env: { PATH: process.env.PATH } });
-  assert.deepEqual([send(), send()], Array(2).fill(page.code({ language: 'json' }).trim()));
+  assert.deepEqual([send(), send()], Array(2).fill(codeBlock('orders-response').trim()));
   assert.deepEqual(await database.query("SELECT available FROM stock WHERE item = 'tea'"), [{ available: 99 }]);
 });
 

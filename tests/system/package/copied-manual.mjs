@@ -1,5 +1,4 @@
 // What a copy of the manual must have, wherever a package puts it.
-// lint/manual: this file works on copies of the pages.
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -4,7 +4,7 @@
 # With another prefix, man does not find the unit's page; unit_is_good checks that link.
 drain_unit_starts() {
     on 2 systemd-analyze verify --man=no glbpd-drain@bff.service &&
-        on 2 sh -ec "$(node tests/support/code-blocks.mjs docs/deploys.md --containing 'enable --now glbpd-drain@')" &&
+        on 2 sh -ec "$(node tests/support/code-blocks.mjs drain-unit-enable)" &&
         until_true 30 drain_unit_is_idle
 }
 drain_unit_is_idle() {

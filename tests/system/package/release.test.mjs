@@ -1,6 +1,5 @@
 // The release that contains the archive GLBP_ARCHIVE: its files, records for scanners, symbols, sources, the client, the
 // signature and the version.
-// lint/manual: this file works on copies of the pages.
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -70,7 +70,7 @@ const machinesReachedFrom = async (host) => (await visit(host, CLIENT, { users: 
 
 /** @type {(recipe: import('./page.mjs').Recipe, site: Site) => Promise<void>} */
 export async function followAutoscaling(recipe, site) {
-  const alertsWith = await scaleOut(site, recipe.take('jsonc'));
+  const alertsWith = await scaleOut(site, recipe.take('autoscaling-config'));
   const [bff1, bff2, bff3, bff4] = site.hosts;
 
   // A restart of the agent takes the gateway out of the pool, and the page's commands bring it back.
@@ -83,7 +83,7 @@ export async function followAutoscaling(recipe, site) {
   await bff4.root.run(undrain);
 
   await scaleIn(site);
-  await bff1.root.type(recipe.take('console'));
+  await bff1.root.type(recipe.take('autoscaling-check'));
   await eventually(async () => assert.deepEqual(await alertsWith(3), []));
   for (const host of [bff1, bff2, bff3]) assert.deepEqual((await host.getJson('http://127.0.0.1:8081/status')).conditions, []);
   assert.deepEqual(await machinesReachedFrom(bff1), ['bff-1', 'bff-2', 'bff-3']);

@@ -1,13 +1,14 @@
 // The chat script of docs/recipes.md when many gateways fail together. recipes.test.mjs follows the recipe on three hosts.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { codeBlock } from '../../support/manual.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { startChat, toLocalChat } from './chat.mjs';
-import { pathOf, Recipe, replace } from './page.mjs';
+import { pathOf, replace } from './page.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
 
 const HOSTS = 24;
-const HOOK = toLocalChat(new Recipe('Send a chat message').take('sh'));
+const HOOK = toLocalChat(codeBlock('chat-hook'));
 
 const [OUT, MORE_OUT] = ['bff-N', 'at least one more gateway (see glbpctl pool)'].map((who) => `glbpd web: ${who} is out of rotation`);
 const [IN, MORE_IN] = ['bff-N', 'at least one more gateway (see glbpctl pool)'].map((who) => `glbpd web: ${who} is in rotation`);

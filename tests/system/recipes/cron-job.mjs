@@ -131,7 +131,7 @@ async function partitionTwo(job, site, pair) {
  * @returns {Promise<void>}
  */
 export async function followCronJob(recipe, site) {
-  const job = new Job(site, recipe.take('sh'), recipe.take('sh'));
+  const job = new Job(site, recipe.take('on-leader-script'), recipe.take('on-leader-crontab'));
   const hosts = await site.install(PLAIN_CONFIG);
   await job.install();
   assert.match(await job.runOn(hosts[0]), /^glbpctl: /, 'without an agent, cron gets an error to mail');

@@ -1,13 +1,13 @@
 // The deploy loop of docs/go-live.md, with the two commands that its reader replaces.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { replace } from './page.mjs';
 import { onlyOn } from './start-https.mjs';
 
 /** @typedef {import('./start-reader.mjs').Reader} Reader */
 
-export const DEPLOY_LOOP = readPage('docs/go-live.md').section('A deploy').code();
+export const DEPLOY_LOOP = codeBlock('deploy-loop');
 
 /**
  * Saves a release of the BFF, and the reader's own test, a shell script that gets a host's URL. Returns the loop that deploys that release.

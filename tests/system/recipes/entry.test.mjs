@@ -1,6 +1,7 @@
 // The steps of docs/modes/entry.md that prepare a host. tests/system/entry tests the runners and their programs.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { bootHosts, followSetup, pasteAndSucceed } from './first-page.mjs';
@@ -12,9 +13,9 @@ test("the check names the hosts that have not run the floating IP's unit", async
   const site = new Site();
   t.after(() => site.remove());
   const [bff1, bff2] = await bootHosts(site, 3);
-  const [, command] = /^ExecStart=(.*)/m.exec(page.code({ containing: 'floating-ip.service' }));
+  const [, command] = /^ExecStart=(.*)/m.exec(codeBlock('floating-ip-unit'));
   await Promise.all([bff1, bff2].map((host) => host.root.run(command)));
-  const output = await pasteAndSucceed(site, page.code({ containing: 'lacks the floating IP' }));
+  const output = await pasteAndSucceed(site, codeBlock('floating-ip-check'));
   assert.match(output, /^(lo .* 203\.0\.113\.10\/32 *\n){2}bff-3 lacks the floating IP\n$/);
 
   await site.network.router.ip('route add 203.0.113.10 via 10.0.0.2');
@@ -29,7 +30,7 @@ test('after the setup for a cloud, the example of the label ip publishes the add
 
   const recipe = page.section('DNS records');
   const config = await host.root.run('cat /etc/glbpd/gateway.json');
-  await host.root.save(config.replace('"web"', () => `"web", ${recipe.code({ language: 'json' })}`), '/etc/glbpd/gateway.json');
+  await host.root.save(config.replace('"web"', () => `"web", ${codeBlock('dns-records-label')}`), '/etc/glbpd/gateway.json');
   await host.root.save(recipe.spans.find((span) => span.startsWith('PUBLIC_IP=')), '/etc/default/glbpd');
   await host.root.run('systemctl stop glbpd');
   host.startAgent();

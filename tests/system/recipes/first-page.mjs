@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { run, sleep } from '../../support/cluster/sh.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlocks } from '../../support/manual.mjs';
 import { nginxTempPaths } from '../../support/nginx.mjs';
 
 const HERE = fileURLToPath(new URL('.', import.meta.url));
@@ -111,7 +111,7 @@ export async function pasteAndSucceed(site, script) {
  * Each turn of the loop is pasted by itself, because a command has a time limit.
  */
 export async function followSetup(site, addressOption = '$&') {
-  const [createKey, loop] = [/^2\. /, /^3\. /].map((step) => readPage('docs/modes/setup.md').section(step).code({ language: 'sh' }));
+  const [createKey, loop] = codeBlocks('setup-key', 'setup-hosts');
   await site.each(installFiles);
   await site.each((host) => host.root.run('nginx'));
   let output = await pasteAndSucceed(site, createKey);

@@ -4,12 +4,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlocks } from '../../support/manual.mjs';
 import { replace } from './page.mjs';
 import { Site } from './site.mjs';
 
-const page = readPage('README.md');
-const [config, commands, vueCode] = page.section('Use it').codes();
+const [config, commands, vueCode] = codeBlocks('readme-config', 'readme-commands', 'readme-vue');
 
 test("the configuration serves the pool at the app's URLs, and takes a failed gateway out", { timeout: 120_000 }, async (t) => {
   const site = new Site();

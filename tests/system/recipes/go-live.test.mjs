@@ -15,10 +15,10 @@ import { readerTest } from './start-reader.mjs';
 
 const https = readHttps();
 const page = new Recipe('Go live', 'go-live.md');
-const [adminAddresses, prometheusYml, deployLoop] = [page.take('sh'), page.take('yaml'), page.take('sh')];
-const [headersFunction, withStoppedBff] = [page.take('sh'), page.take('console')];
-const [crash, startBff, cutHost, restoreHost] = [page.take('sh'), page.take('sh'), page.take('sh'), page.take('sh')];
-const [stopAgents, startAgents] = [page.take('sh'), page.take('console')];
+const [adminAddresses, prometheusYml, deployLoop] = [page.take('alerts-admin-address'), page.take('alerts-prometheus'), page.take('deploy-loop')];
+const [headersFunction, withStoppedBff] = [page.take('headers-function'), page.take('rehearse-stopped-bff')];
+const [crash, startBff, cutHost, restoreHost] = [page.take('rehearse-crash'), page.take('rehearse-crash-end'), page.take('rehearse-lost-host'), page.take('rehearse-lost-host-end')];
+const [stopAgents, startAgents] = [page.take('rehearse-lost-agents'), page.take('rehearse-lost-agents-end')];
 const checklist = readPage('docs/go-live.md').section(/^2\. /);
 const doctor = startAgents.slice(startAgents.lastIndexOf('$ '));
 const clusterLine = readPage('docs/security.md').section('A cluster without a name').spans.find((span) => span.startsWith('"cluster": '));

@@ -2,19 +2,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AGENT_FILE } from '../../support/https-setup.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { startPlainSite } from './plain-site.mjs';
 
 const FILE = '/etc/glbpd/gateway.json';
-const [pool, guide] = [readPage('docs/pool.md'), readPage('docs/guide.md')];
 
-const CACHE = pool.section('Health and weights').intro.code({ language: 'json' });
+const CACHE = codeBlock('cache-check');
 const OTHERS = [
-  pool.section('Panic threshold').code({ language: 'json' }),
-  pool.section('Slow start').code({ language: 'json' }),
-  guide.section('Timers').code({ language: 'json' }),
-  guide.section('Two sites').code({ containing: 'labels' }),
-  guide.section('Two sites').code({ containing: 'witness_timeout_ms' }),
+  codeBlock('panic-threshold'),
+  codeBlock('slow-start'),
+  codeBlock('fast-timers'),
+  codeBlock('two-sites-labels'),
+  codeBlock('two-sites-timers'),
 ];
 
 const parseFile = (file) => JSON.parse(file.replace(/^\/\/.*/, ''));
@@ -22,7 +21,7 @@ const parseKeys = (keys) => JSON.parse(`{${keys}}`);
 
 test("a reader who copies the cache's example keeps the checks of either setup", () => {
   const kept = parseKeys(CACHE).checks.filter(({ name }) => name !== 'cache');
-  const files = [readPage('docs/tutorial.md').code({ containing: '"groups"' }), AGENT_FILE];
+  const files = [codeBlock('tutorial-config'), AGENT_FILE];
   for (const file of files) assert.deepEqual(kept, parseFile(file).groups[0].checks);
 });
 

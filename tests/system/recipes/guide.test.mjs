@@ -1,12 +1,10 @@
 // Runs the commands of docs/guide.md and the recipe for a dead host, and compares their output with the pages.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { stepsOf } from './page.mjs';
 import { startPlainSite } from './plain-site.mjs';
-
-const page = readPage('docs/guide.md');
 
 /**
  * Removes what differs between runs. The slots, and so the order of the rows, follow the order in which the hosts joined.
@@ -15,10 +13,9 @@ const page = readPage('docs/guide.md');
 const withoutRunValues = (lines) => lines.map((line) => line.replace(/^\d+ +|table \S+/, '').replace(/\d+ ms +/, '')
   .replace(/(AVG is (bff-\d), standby is) (?!\2)bff-\d/, '$1 another host')).sort();
 
-/** Types the section's commands, with the hosts of this run in place of those that the page names. */
-async function follow(section, host, hosts) {
-  const block = section.code({ language: 'console' })
-    .replaceAll(/(bff-|10\.0\.0\.)(\d)/g, (_, prefix, number) => prefix + hosts[number - 1].number);
+/** Types the block's commands, with the hosts of this run in place of those that the page names. */
+async function follow(code, host, hosts) {
+  const block = code.replaceAll(/(bff-|10\.0\.0\.)(\d)/g, (_, prefix, number) => prefix + hosts[number - 1].number);
   for (const { command, output } of stepsOf(block)) {
     const attempt = async () => {
       const printed = await host.root.run(command);
@@ -47,14 +44,14 @@ test('Commands', { timeout: 180_000 }, async (t) => {
   const site = await startPlainSite(t);
 
   await t.test('the overview is what glbpctl help prints', async () => {
-    const [{ command, output }] = stepsOf(page.section('Commands').intro.code());
+    const [{ command, output }] = stepsOf(codeBlock('glbpctl-help'));
     assert.deepEqual((await site.hosts[0].root.run(command)).trimEnd().split('\n'), output);
   });
 
   await t.test('resign makes the standby the leader, and changes no weight', async () => {
     const hosts = await roles(site);
     await assertRefused(hosts[0], 'glbpctl resign web', /not the AVG/);
-    await follow(page.section('Move the leadership'), hosts[2], hosts);
+    await follow(codeBlock('resign-commands'), hosts[2], hosts);
   });
 
   await t.test('forget removes a dead host, but no working one', async () => {
@@ -63,6 +60,6 @@ test('Commands', { timeout: 180_000 }, async (t) => {
     dead.halt();
     await leader.untilWeights(site.hosts.map((host) => host === dead ? 0 : 100));
     await eventually(async () => assert.match((await leader.root.attempt('glbpctl doctor')).output, /glbpctl forget/));
-    await follow(readPage('docs/recipes.md').section('Remove a dead host'), leader, [dead, leader, standby]);
+    await follow(codeBlock('remove-dead-host'), leader, [dead, leader, standby]);
   });
 });

@@ -1,8 +1,8 @@
 // The BFF of a site that has users: Express, with logins in a shared store. Its later version has the blocks of docs/https.md.
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { OLD_COOKIES, RENAMED_COOKIES } from '../../support/renaming.mjs';
 
-const GATEWAY = readPage('docs/https.md').code({ language: 'js', containing: 'glbpGateway(' });
+const GATEWAY = codeBlock('https-bff');
 const LISTEN = "app.set('trust proxy', 1)\nconst server = app.listen(3000, '127.0.0.1')\n";
 
 /** While this file exists on a host, the database does not respond to that host. */

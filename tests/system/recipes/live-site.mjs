@@ -1,6 +1,7 @@
 // A site that has HTTPS, a Content-Security-Policy and users, and the steps of docs/https.md that add glbpd to it.
 import assert from 'node:assert/strict';
 import { SHOP_WITH_INCLUDES } from '../../support/https-setup.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { newApp, oldApp } from './live-app.mjs';
 import { newBff, oldBff } from './live-bff.mjs';
@@ -11,7 +12,7 @@ import { copyCertificate, readHttps, runSetup } from './start-https.mjs';
 
 const page = readPage('docs/https.md');
 const { limits, createKey, setupLoop } = readHttps();
-const [prepare, trial] = [/^1\. /, /^5\. /].map((title) => page.section(title));
+const prepare = page.section(/^1\. /);
 
 /** The hosts have no /var/www of their own. */
 const SHOP = replace(SHOP_WITH_INCLUDES, '/var/www', '/run');
@@ -89,7 +90,7 @@ export class LiveSite {
   /** The start of step 5. Resolves with the developer's tab. */
   async beginTrial() {
     const tab = await this.users.visit('developer');
-    await tab.page.evaluate(trial.code({ language: 'js' }));
+    await tab.page.evaluate(codeBlock('https-trial-cookie'));
     await tab.reload();
     return tab;
   }

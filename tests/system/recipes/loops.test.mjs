@@ -1,11 +1,11 @@
 // Each loop over the hosts that the manual prints must stop at the first host that fails, and report that without closing the reader's shell.
-// lint/manual: it takes every block that has such a loop, from every page.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
+import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 
 /** A loop that changes something on each host. A loop in one line, and one that only prints findings, must visit every host. */
@@ -13,7 +13,7 @@ const LOOP = /^(?:\(?for host in bff-|\(for host in \$).*; do\n(?: .*\n)+done\)?
 const loops = readdirSync('docs', { recursive: true }).filter((name) => name.endsWith('.md')).flatMap((name) =>
   readPage(`docs/${name}`).codes('sh').flatMap((code) => code.match(LOOP) ?? []).filter((loop) => !loop.includes('|| echo')).map((loop) => ({ name, loop })));
 
-const [HOSTS] = /^hosts=.*/.exec(readPage('docs/https.md').section(/^1\. /).code());
+const [HOSTS] = /^hosts=.*/.exec(codeBlock('https-prepare-hosts'));
 
 /** Pastes the loop into an interactive shell, in which every command for the host `failing` fails. */
 function paste(t, loop, failing) {

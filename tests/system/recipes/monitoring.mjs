@@ -1,8 +1,9 @@
 // The scheduled doctor of docs/recipes.md, on the HTTPS site of docs/https.md.
 import assert from 'node:assert/strict';
+import { codeBlock } from '../../support/manual.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { startChat, toLocalChat } from './chat.mjs';
-import { cronJobOf, pathOf, Recipe, replace } from './page.mjs';
+import { cronJobOf, pathOf, replace } from './page.mjs';
 import { bootPlainHosts, deployBff } from './start-hosts.mjs';
 import { addProxy, readHttps } from './start-https.mjs';
 import { Reader } from './start-reader.mjs';
@@ -44,8 +45,8 @@ function serveCertificate({ root, site }, block, daysLeft) {
 
 /** @type {(recipe: Recipe, site: Site, t: import('node:test').TestContext) => Promise<void>} */
 export async function followMonitoring(recipe, site, t) {
-  const [script, { user, command }] = [recipe.take('sh'), cronJobOf(recipe.take('sh'))];
-  const hook = toLocalChat(new Recipe('Send a chat message').take('sh'));
+  const [script, { user, command }] = [recipe.take('monitor-script'), cronJobOf(recipe.take('monitor-crontab'))];
+  const hook = toLocalChat(codeBlock('chat-hook'));
   const [reader, https] = [new Reader(site), readHttps()];
   await bootPlainHosts(site);
   await deployBff(site, https.bff);

@@ -37,7 +37,7 @@ export async function changeAddress(recipe, site, named) {
   };
   await untilMoreResults();
 
-  await bff3.root.run(recipe.take('sh'));
+  await bff3.root.run(recipe.take('new-address-drain'));
   await bff3.net.ip(`address delete ${OLD}/24 dev eth0`, `address add ${NEW}/24 dev eth0`, 'route add default via 10.0.0.254');
   await site.each((host) => host.root.run(`sed -i 's/^${OLD} /${NEW} /' /etc/hosts`));
   await untilMoreResults();
@@ -45,8 +45,8 @@ export async function changeAddress(recipe, site, named) {
     await host.root.save(replace(config, `"${OLD}"`, `"${NEW}"`));
     await host.root.run('glbpctl reload');
   });
-  await bff3.root.run(recipe.take('sh'));
-  const check = recipe.take('console');
+  await bff3.root.run(recipe.take('new-address-restart'));
+  const check = recipe.take('new-address-check');
   await bff1.root.type(named ? replace(check, NEW, 'bff-3.shop.example.com') : check);
 
   await site.each((host) => host.untilWeights([100, 100, 100]));

@@ -1,5 +1,6 @@
 // The code blocks of the recipes and the runbook, and the comparison of a command's output with what the page shows.
 import assert from 'node:assert/strict';
+import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 
 export const MODES = 'modes/operate.md';
@@ -20,10 +21,10 @@ export class Recipe {
     this.unused = section.blocks;
   }
 
-  /** The text of the next block in that language. */
-  take(language) {
-    const index = this.unused.findIndex((block) => block.language === language);
-    assert.notEqual(index, -1, `the recipe has no further ${language} block`);
+  /** The code of the block with that name, which then counts as used. */
+  take(name) {
+    const index = this.unused.findIndex((block) => block.name === name);
+    assert.notEqual(index, -1, `the recipe has no unused block named "${name}"`);
     return this.unused.splice(index, 1)[0].code;
   }
 
@@ -37,7 +38,7 @@ export class Recipe {
 
 /** The gateway.json of the tutorial with a recipe's settings, added as the top of docs/recipes.md says. */
 export function configWith(settings) {
-  const config = JSON.parse(readPage('docs/tutorial.md').section('Start the agents').code({ language: 'jsonc' }).replace(/^\/\/.*/, ''));
+  const config = JSON.parse(codeBlock('tutorial-config').replace(/^\/\/.*/, ''));
   const { groups, http, ...others } = JSON.parse(`{${settings}}`);
   const merged = groups.map((group) => {
     const kept = { ...config.groups.find(({ name }) => name === group.name) };

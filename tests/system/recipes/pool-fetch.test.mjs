@@ -21,8 +21,8 @@ const withoutReason = (line) => line.split(': ')[0];
 
 test(TITLE, { timeout: 180_000 }, async (t) => {
   const recipe = new Recipe('An example', 'internals/writing-a-client.md');
-  const code = recipe.take('js');
-  const [{ command, output }] = stepsOf(recipe.take('console'));
+  const code = recipe.take('own-client');
+  const [{ command, output }] = stepsOf(recipe.take('own-client-output'));
   const site = await startPlainSite(t);
   const [bff1, bff2, bff3] = site.hosts;
   const user = bff3.shell('dev');

@@ -7,7 +7,7 @@ import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { followAutoscaling, scaleInWithoutRecipe } from './autoscaling.mjs';
 import { startChat, toLocalChat } from './chat.mjs';
@@ -67,7 +67,7 @@ async function addHostToSetup(recipe, site) {
   const hosts = await bootHosts(site, 4);
   await followSetup(site);
 
-  const check = recipe.take('sh');
+  const check = recipe.take('address-host-check');
   await hosts[3].root.run("nft 'add table ip closed; add chain ip closed in { type filter hook input priority 0; }; add rule ip closed in tcp dport 443 reject'");
   const { code, output } = await paste(site, check);
   assert.match(output, /10\.0\.0\.4 .* port 443/);
@@ -75,8 +75,8 @@ async function addHostToSetup(recipe, site) {
   await hosts[3].root.run('nft delete table ip closed');
   await pasteAndSucceed(site, check);
 
-  await pasteAndSucceed(site, recipe.take('sh'));
-  const [doctor, curl] = [recipe.take('console'), recipe.take('sh')];
+  await pasteAndSucceed(site, recipe.take('address-host-setup'));
+  const [doctor, curl] = [recipe.take('address-host-doctor'), recipe.take('address-host-curl')];
   await hosts[0].root.type(doctor);
   await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101', 60), hosts.map(({ name }) => name)));
   assert.equal(await pasteAndSucceed(site, curl), '');
@@ -90,7 +90,7 @@ async function addHostToSetup(recipe, site) {
 
 /** The command that the Ansible play of docs/deploys.md runs once the gateway has started. */
 function commandAfterStart() {
-  const [play] = yaml.load(readPage('docs/deploys.md').section('Ansible').code({ language: 'yaml' }));
+  const [play] = yaml.load(codeBlock('deploy-ansible'));
   return play.tasks.at(-1).command;
 }
 
@@ -102,11 +102,11 @@ async function findings(shell, glbpctl = 'glbpctl') {
 
 describe('recipes', SIDE_BY_SIDE, () => {
   recipeTest('Check every 5 s, and fail after three tries', async (recipe, site) => {
-    const [bff1] = await site.install(configWith(recipe.take('jsonc')));
+    const [bff1] = await site.install(configWith(recipe.take('slow-check-config')));
     await site.start();
     await bff1.untilWeights([100, 100, 100]);
     await bff1.root.run('touch /run/unhealthy');
-    await bff1.root.type(recipe.take('console'));
+    await bff1.root.type(recipe.take('slow-check-status'));
     const failures = bff1.gateways.get(3000).text().trim().split('\n').map(Number);
     assert.equal(failures.length, 3);
     assert.ok(failures[2] - failures[0] > 9000, `the failures came at ${failures} ms`);
@@ -133,7 +133,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     const fromPage = (options) => bff1.root.run(`curl -si -H 'Origin: https://shop.example.com' ${options} http://bff-2.shop.example.com/api/orders`);
     assert.deepEqual(await nextResults(5), ['200']);
 
-    const [lines, startedAt] = [recipe.take('nginx'), Date.now()];
+    const [lines, startedAt] = [recipe.take('close-api-nginx'), Date.now()];
     await site.each((host) => reloadNginx(host, lines));
     assert.deepEqual(await nextResults(50), ['503']);
     assert.match(await fromPage(''), /^HTTP\S+ 503 .*^Access-Control-Allow-Origin: https:\/\/shop/ms);
@@ -160,7 +160,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
 
   recipeTest(FROM_OUTSIDE, async (recipe, site) => {
     const [bff1, bff2, bff3] = await site.install(PLAIN_CONFIG);
-    const block = recipe.take('console');
+    const block = recipe.take('watch-from-outside');
     const [{ command }] = stepsOf(block);
     const fails = async (line) => assert.notEqual((await bff2.root.attempt(line)).code, 0, line);
     await fails(command);
@@ -185,10 +185,10 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest(BLUE_GREEN, async (recipe, site) => {
-    const [bff1, bff2, bff3, bff4] = await site.install(configWith(new Recipe(DRAIN_FILE).take('jsonc')), 4);
+    const [bff1, bff2, bff3, bff4] = await site.install(configWith(codeBlock('drain-file-config')), 4);
     const [blue, green] = [[bff1, bff2], [bff3, bff4]];
-    const preparation = recipe.take('sh');
-    const [bringIn, takeOut] = recipe.take('sh').trim().split('\n');
+    const preparation = recipe.take('blue-green-prepare');
+    const [bringIn, takeOut] = recipe.take('blue-green-switch').trim().split('\n');
     const switchOver = async (from, to) => {
       await Promise.all(to.map((host) => host.root.run(bringIn)));
       await bff1.untilWeights([100, 100, 100, 100]);
@@ -222,7 +222,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
 
   recipeTest(DRAIN_FILE, async (recipe, site) => {
     recipe.leave(BLUE_GREEN);
-    const [bff1, bff2] = await site.install(configWith(recipe.take('jsonc')));
+    const [bff1, bff2] = await site.install(configWith(recipe.take('drain-file-config')));
     await site.start();
     await bff2.untilWeights([100, 100, 100]);
     await bff1.root.run('glbpctl drain all');
@@ -230,7 +230,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await bff1.root.run(commandAfterStart());
     await bff2.untilWeights([100, 100, 100]);
 
-    await bff1.root.type(recipe.take('console'));
+    await bff1.root.type(recipe.take('drain-file-commands'));
     await bff1.agent.end();
     await bff1.stopGateway();
     await bff1.start();
@@ -297,15 +297,15 @@ describe('recipes', SIDE_BY_SIDE, () => {
     for (const host of others) await host.start();
     await giveNodeEntry(site);
     const user = bff1.shell('dev');
-    await user.save(recipe.take('jsonc'));
-    await user.save(recipe.take('js'));
-    await user.save(pm2Bff(recipe.take('js')), 'server.js');
+    await user.save(recipe.take('pm2-config'));
+    await user.save(recipe.take('pm2-ecosystem'));
+    await user.save(pm2Bff(recipe.take('pm2-signal')), 'server.js');
     await user.run(`echo ${site.key} >glbpd.key; chmod 400 glbpd.key; pm2 start server.js --name bff`);
-    await user.run(recipe.take('sh'));
-    await user.type(recipe.take('console'));
+    await user.run(recipe.take('pm2-start'));
+    await user.type(recipe.take('pm2-pool'));
     await bff1.untilWeights([100, 100, 100]);
 
-    await deployDuringOrder(user, recipe.take('sh'));
+    await deployDuringOrder(user, recipe.take('pm2-deploy'));
     await bff1.untilWeights([100, 100, 100]);
     await restartIdleBff(user);
     await bff1.untilWeights([100, 100, 100]);
@@ -342,8 +342,8 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await configure(site.hosts, 'systemctl enable --now glbpd');
     await bff3.untilWeights([100, 100, 100, 100]);
 
-    const eviction = recipe.take('console');
-    await bff3.root.run(recipe.take('sh'));
+    const eviction = recipe.take('remove-host-evict');
+    await bff3.root.run(recipe.take('remove-host'));
     await configure([bff1, bff2, bff4], 'glbpctl reload');
     await bff1.root.type(eviction);
     await bff2.untilWeights([100, 100, 100]);
@@ -379,16 +379,16 @@ describe('recipes', SIDE_BY_SIDE, () => {
   recipeTest('Uninstall', async (recipe, site) => {
     const [host] = await site.install(PLAIN_CONFIG, 1);
     await host.root.run('install -D /dev/null /etc/cron.d/glbpd');
-    await host.root.run(recipe.take('sh'));
+    await host.root.run(recipe.take('uninstall'));
     assert.equal(await host.root.run('ls -d /{etc,etc/cron.d,var/lib}/glbp* 2>/dev/null || true; grep glbp /etc/passwd /etc/group || true'), '');
   });
 
   recipeTest('Validate the configuration in CI', async (recipe, site) => {
     const [runner] = await site.boot(1);
     const user = runner.shell('dev');
-    const settings = new Recipe('Give a larger host more traffic').take('jsonc');
+    const settings = codeBlock('weight-config');
     const config = configWith(settings);
-    const steps = recipe.take('console');
+    const steps = recipe.take('validate-in-ci');
     const rejects = async (command, error) => {
       const { code, output } = await user.attempt(command);
       assert.equal(code, 1, output);
@@ -412,19 +412,19 @@ describe('recipes', SIDE_BY_SIDE, () => {
     recipe.leave(THREE_AGENTS);
 
     // The programs are already built, so the first two commands are compared with the project's own.
-    const [aptGet, cmake, install] = recipe.take('sh').replace(/\\\n +/, '').split('\n');
+    const [aptGet, cmake, install] = recipe.take('laptop-build').replace(/\\\n +/, '').split('\n');
     const [, packages, olderLlhttp] = /^sudo apt-get install (.*?) +# on Debian 12, .* (\S+)$/.exec(aptGet);
     const needed = execFileSync('bash', ['-c', '. deploy/lib/packages.sh; echo "${BUILD_PACKAGES[*]}"'], { cwd: inRepository(''), encoding: 'utf8' });
     assert.equal(`${packages}|${olderLlhttp}\n`, replace(needed, 'ninja-build ', ''));
-    assert.ok(readPage('docs/install.md').section('Build from source').intro.code({ language: 'sh' }).includes(cmake));
+    assert.ok(codeBlock('build-from-source').includes(cmake));
 
     const [laptop] = await site.boot(1);
     await laptop.root.run(`rm /usr/local/bin/glbp*; ln -s /run/tools build; ${replace(install, 'sudo ', '')}`);
     const user = laptop.shell('dev');
     await laptop.startGateway();
-    await user.save(recipe.take('jsonc'));
-    user.start('agent', recipe.take('sh'));
-    await user.type(recipe.take('console'));
+    await user.save(recipe.take('laptop-config'));
+    user.start('agent', recipe.take('laptop-start'));
+    await user.type(recipe.take('laptop-pool'));
     assert.match(await user.run('curl -sSf http://127.0.0.1:8081'), /<title>/);
     assert.doesNotMatch(await user.run('ss -Hltun src 0.0.0.0'), /:(3222|808\d)/, 'the agent listens on loopback only');
     await eventually(async () => assert.match((await findings(user)).join('\n'), /^.*no peers.*\n.*no other agent.*$/));
@@ -436,31 +436,31 @@ describe('recipes', SIDE_BY_SIDE, () => {
     const [laptop] = await site.boot(1);
     const user = laptop.shell('dev');
     await Promise.all([3001, 3002, 3003].map((port) => laptop.startGateway(port)));
-    await user.save(recipe.take('json'), 'three.json');
-    user.start('agents', recipe.take('sh'));
+    await user.save(recipe.take('three-agents-config'), 'three.json');
+    user.start('agents', recipe.take('three-agents-start'));
     await laptop.untilWeights([10, 10, 10]);
     await eventually(async () => assert.match(await user.run('glbpctl -s bff-1.sock doctor'), /^nothing is wrong/));
     await laptop.stopGateway(3002);
-    await user.type(recipe.take('console'));
+    await user.type(recipe.take('three-agents-pool'));
     assert.equal((await laptop.getJson('http://127.0.0.3:8080/pool/web')).members, 3);
   });
 
   recipeTest('Use another port and health path', async (recipe, site) => {
-    const [bff1] = await site.install(configWith(recipe.take('jsonc')));
+    const [bff1] = await site.install(configWith(recipe.take('other-port-config')));
     await site.start(4000, '/healthz');
     await bff1.untilWeights([100, 100, 100]);
-    await bff1.root.type(recipe.take('console'));
+    await bff1.root.type(recipe.take('other-port-pool'));
     assert.match(await bff1.root.run('curl -sSi "http://bff-2.shop.example.com:8080/nginx/web?addresses"'), /^HTTP\S+ 404 /);
-    const visits = await visit(bff1, recipe.take('js'), { users: 1, requests: 60 });
+    const visits = await visit(bff1, recipe.take('other-port-client'), { users: 1, requests: 60 });
     assert.deepEqual(visits.flat().sort(), ['bff-1', 'bff-2', 'bff-3']);
   });
 
   recipeTest('Check a TCP port', async (recipe, site) => {
-    const [bff1] = await site.install(configWith(recipe.take('jsonc')));
+    const [bff1] = await site.install(configWith(recipe.take('tcp-check-config')));
     await site.start(3000, '/no-health-route');
     await bff1.untilWeights([100, 100, 100]);
     await bff1.stopGateway();
-    await bff1.root.type(recipe.take('console'));
+    await bff1.root.type(recipe.take('tcp-check-status'));
     await bff1.untilWeights([0, 100, 100]);
   });
 
@@ -469,13 +469,13 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await bootPlainHosts(site);
     await site.each((host) => host.install());
     const [reader, [bff1]] = [new Reader(site), site.hosts];
-    await deployBff(site, shopBffAt(recipe.take('js')));
-    reader.saveConfig(recipe.take('jsonc'));
-    const loop = recipe.take('sh');
+    await deployBff(site, shopBffAt(recipe.take('no-proxy-bff')));
+    reader.saveConfig(recipe.take('no-proxy-config'));
+    const loop = recipe.take('no-proxy-copy');
     await reader.paste(loop);
     await reader.roles();
-    await bff1.root.type(recipe.take('console'));
-    for (const url of recipe.take('ts').match(/https:[^']+/g)) assert.equal(JSON.parse(await bff1.root.run(`curl -sSf ${url}`)).gateways.length, 3);
+    await bff1.root.type(recipe.take('no-proxy-doctor'));
+    for (const url of recipe.take('no-proxy-agents').match(/https:[^']+/g)) assert.equal(JSON.parse(await bff1.root.run(`curl -sSf ${url}`)).gateways.length, 3);
     assert.equal(await bff1.root.run('stat -c "%U %a" /etc/glbpd/key.pem'), 'glbpd 400\n');
     assert.match(await bff1.root.run('curl -sSi "https://bff-2.shop.example.com:8443/nginx/web?addresses"'), /^HTTP\S+ 404 /);
     assert.match(await bff1.root.run('curl -sSi https://bff-2.shop.example.com:3000/health'), /^Keep-Alive: timeout=75\b/m);
@@ -485,7 +485,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await untilCertificateServed(reader, 8443);
 
     // The hook for certbot writes the files that this recipe's agents read.
-    const hook = readPage('docs/config.md').section('HTTPS').code({ containing: 'RENEWED_LINEAGE' });
+    const hook = codeBlock('tls-renewal-hook');
     const [lineage] = /\/etc\/letsencrypt\/live\/\S+/.exec(hook);
     await issueCertificate(site);
     await site.each((host) => host.root.run(`install -D ${site.dir}/admin/cert.pem ${lineage}/fullchain.pem
@@ -495,11 +495,11 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Give a larger host more traffic', async (recipe, site) => {
-    const [bff1] = await site.install(configWith(recipe.take('jsonc')));
-    const variables = recipe.take('sh');
+    const [bff1] = await site.install(configWith(recipe.take('weight-config')));
+    const variables = recipe.take('weight-variables');
     await site.each((host, index) => host.root.save(replace(variables, '10', [10, 5, 2][index])));
     await site.start();
-    await bff1.root.type(recipe.take('console'));
+    await bff1.root.type(recipe.take('weight-pool'));
     await bff1.root.run('glbpctl weight web 4');
     await bff1.untilWeights([4, 5, 2]);
     await bff1.root.run('glbpctl weight web auto');
@@ -507,11 +507,11 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Send one user in twenty to a canary', async (recipe, site, t) => {
-    const [bff1, bff2, bff3] = await site.install(configWith(recipe.take('jsonc')));
-    const client = recipe.take('js');
-    await bff3.root.save(recipe.take('sh'));
+    const [bff1, bff2, bff3] = await site.install(configWith(recipe.take('canary-config')));
+    const client = recipe.take('canary-client');
+    await bff3.root.save(recipe.take('canary-variables'));
     await site.start();
-    await bff1.root.type(recipe.take('console'));
+    await bff1.root.type(recipe.take('canary-pool'));
     const visits = await visit(bff1, client, { users: 300, requests: 3 });
     const canaries = visits.filter((hosts) => hosts.includes('bff-3'));
     t.diagnostic(`${canaries.length} of 300 users reached the canary`);
@@ -525,11 +525,11 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Keep a backup host', async (recipe, site) => {
-    const config = configWith(recipe.take('jsonc'));
+    const config = configWith(recipe.take('backup-host-config'));
     const [bff1, bff2, bff3] = await site.install(config);
-    await bff3.root.save(recipe.take('sh'));
+    await bff3.root.save(recipe.take('backup-host-variables'));
     await site.start();
-    await bff1.root.type(recipe.take('console'));
+    await bff1.root.type(recipe.take('backup-host-pool'));
     await eventually(() => bff3.root.run('glbpctl doctor'));
 
     await site.each(async (host) => {
@@ -549,11 +549,11 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   modesTest('Share one IP address', async (recipe, site) => {
-    const [bff1] = await site.install(recipe.take('jsonc'));
+    const [bff1] = await site.install(recipe.take('shared-address-config'));
     await site.start();
     await bff1.untilWeights([100, 100, 100]);
     await site.each((host) => host.startForwarder());
-    const request = recipe.take('console');
+    const request = recipe.take('shared-address-curl');
     await bff1.root.type(replace(request, '$ curl', `$ nsenter --net=/proc/${site.network.console.pid}/ns/net curl`));
     await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101:3000', 60), ['bff-1', 'bff-2', 'bff-3']));
     await bff1.stopGateway();
@@ -562,7 +562,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
 
   modesTest("Hide a crash with nginx's backups", async (recipe, site) => {
     const [bff1, bff2, bff3] = await site.install(HEALTH_PORT_CONFIG);
-    const [reach, upstream, location] = [recipe.take('sh'), recipe.take('nginx'), recipe.take('nginx')];
+    const [reach, upstream, location] = [recipe.take('backups-check'), recipe.take('backups-upstream'), recipe.take('backups-location')];
     const send = async (method, path, count = 1) => (await site.network.client.run('curl', '-s', '--noproxy', '*', '-X', method,
       '-o', '/dev/null', '-w', '%{http_code} ', `http://10.0.0.1${path}?[1-${count}]`)).trim().split(' ');
     const ordersOf = ({ gateways }) => gateways.get(3000).text().match(/^POST .*/gm) ?? [];
@@ -602,14 +602,14 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Prefer one host as the leader', async (recipe, site) => {
-    const [bff1, bff2, bff3] = await site.install(configWith(recipe.take('jsonc')));
-    await bff2.root.save(recipe.take('sh'));
+    const [bff1, bff2, bff3] = await site.install(configWith(recipe.take('preferred-leader-config')));
+    await bff2.root.save(recipe.take('preferred-leader-variables'));
     await site.each((host) => host.startGateway());
     bff1.startAgent();
     bff3.startAgent();
     await bff1.untilWeights([100, 100]);
     bff2.startAgent();
-    const leads = recipe.take('console');
+    const leads = recipe.take('preferred-leader-pool');
     await bff1.root.type(leads);
 
     // Either of the other hosts may be the standby.
@@ -619,31 +619,31 @@ describe('recipes', SIDE_BY_SIDE, () => {
       assert.deepEqual(block.trim().split('\n').filter((line) => !log.includes(line)), []);
     });
     await bff2.root.run('glbpctl drain all');
-    await untilLogged([bff2], readPage('docs/deploys.md').section('The leader changes').code());
+    await untilLogged([bff2], codeBlock('drain-handover-log'));
     await eventually(async () => assert.notEqual((await bff1.pool()).avg, 'bff-2'));
     await bff2.root.run('glbpctl undrain all');
     await bff1.root.type(leads);
-    await untilLogged([bff1, bff3], recipe.take('text'));
+    await untilLogged([bff1, bff3], recipe.take('preferred-leader-log'));
   });
 
   recipeTest('Run two apps on the same hosts', async (recipe, site) => {
-    const [bff1] = await site.install(replace(configWith(recipe.take('jsonc')), '"id": 0,', '"id": 0, "refresh_ms": 100,')); // shortens --wait
+    const [bff1] = await site.install(replace(configWith(recipe.take('two-apps-config')), '"id": 0,', '"id": 0, "refresh_ms": 100,')); // shortens --wait
     await site.each((host) => host.startGateway(4000));
     await site.start();
     await bff1.untilWeights([100, 100, 100]);
     await eventually(async () => assert.match(await bff1.root.run('glbpctl pool admin'), /bff-1 +active +100 /));
 
     // In place of the restart, the deploy of one app prints both pools.
-    const deploy = readPage('docs/deploys.md').section('One of two apps').code({ containing: 'systemctl' });
+    const deploy = codeBlock('deploy-one-app');
     const pools = await bff1.root.run(replace(deploy, 'systemctl restart bff', 'glbpctl pool web && glbpctl pool admin'));
     assert.match(pools, /bff-1 +draining +0 .*:3000$/m);
     assert.match(pools, /bff-1 +active +100 .*:4000$/m);
 
-    await bff1.root.type(recipe.take('console'));
+    await bff1.root.type(recipe.take('two-apps-drain'));
   });
 
   recipeTest('Use a second network card', async (recipe, site) => {
-    const [bff1] = await site.install(configWith(recipe.take('jsonc')));
+    const [bff1] = await site.install(configWith(recipe.take('second-card-config')));
     await site.network.router.ip('link add private up type bridge');
     await site.each(async ({ net, number }) => {
       await site.network.router.ip(`link add private${number} up master private type veth peer name eth1 netns ${net.name}`);
@@ -651,14 +651,14 @@ describe('recipes', SIDE_BY_SIDE, () => {
       await net.drop('inet', 'iifname eth0 udp dport 3222');
     });
     await site.start();
-    await bff1.root.type(recipe.take('console'));
+    await bff1.root.type(recipe.take('second-card-members'));
     await bff1.untilWeights([100, 100, 100]);
   });
 
   // Without a container engine: the agent gets the image's configuration and user, and the service's variables.
   recipeTest(COMPOSE, async (recipe, site) => {
-    const file = readPage('docs/compose.md').code({ language: 'yaml' });
-    const { bff, glbpd } = yaml.load(file.replace(/^ {4}volumes:\n(?: {6}.*\n)+/m, recipe.take('yaml'))).services;
+    const file = codeBlock('compose-file');
+    const { bff, glbpd } = yaml.load(file.replace(/^ {4}volumes:\n(?: {6}.*\n)+/m, recipe.take('compose-variables'))).services;
     const [bff1] = await site.install();
     assert.equal(glbpd.network_mode, 'host');
     assert.equal(`glbpd ${glbpd.image.split(':')[1]}`, /^glbpd \S+/.exec(await bff1.root.run('glbpd --version'))[0]);
@@ -669,12 +669,12 @@ describe('recipes', SIDE_BY_SIDE, () => {
     });
     await site.start(Number(bff.ports[0].split(':')[0]));
     await bff1.untilWeights([100, 100, 100]);
-    await bff1.shell('glbpd').type(replace(recipe.take('console'), 'docker compose exec glbpd ', ''));
+    await bff1.shell('glbpd').type(replace(recipe.take('compose-variables-pool'), 'docker compose exec glbpd ', ''));
   }, 'install.md');
 
   recipeTest('Send a chat message', async (recipe, site) => {
     const [bff1, bff2, bff3] = await site.install(PLAIN_CONFIG);
-    const hook = toLocalChat(recipe.take('sh'));
+    const hook = toLocalChat(recipe.take('chat-hook'));
     const { messages, forgetMessages } = await startChat(site);
 
     const awkward = '"a\\b", $HOME\n中文';
@@ -684,7 +684,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     }
     assert.deepEqual(messages(), Array(3).fill(`glbpd web: ${awkward} is out of rotation`));
 
-    const installation = recipe.take('console');
+    const installation = recipe.take('chat-hook-install');
     await site.start();
     await site.each(async (host) => {
       await host.root.save(hook);
@@ -707,7 +707,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await bff2.stopGateway();
     await bff1.untilWeights([100, 0, 100]);
     await bff2.startGateway();
-    const expected = recipe.take('').trim().split('\n').sort();
+    const expected = recipe.take('chat-messages').trim().split('\n').sort();
     await eventually(() => assert.deepEqual(messages().sort(), expected));
 
     // An outage of a shared database sends eight messages, so three exceed DingTalk's limit of 20.

@@ -14,8 +14,8 @@ test(TITLE, { timeout: 180_000 }, async (t) => {
   const [bff1, bff2, bff3] = await site.install(config);
   await site.start();
   await site.each((host) => host.untilWeights([100, 100, 100]));
-  const loop = incident.take('sh');
-  const shown = incident.take('').replaceAll(/https:(\S+)/g, 'http:$1:3000').trim().split('\n');
+  const loop = incident.take('compare-hosts');
+  const shown = incident.take('compare-hosts-output').replaceAll(/https:(\S+)/g, 'http:$1:3000').trim().split('\n');
 
   await bff2.root.run('echo 401 >/run/api');
   await eventually(async () => assert.match(await bff2.root.run('glbpctl doctor'), /nothing is wrong/));

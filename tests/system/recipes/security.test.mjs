@@ -1,6 +1,7 @@
 // Tests the restrictions of the HTTPS setup, and follows the steps of docs/security.md for a second key.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { codeBlock, codeBlocks } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed } from './first-page.mjs';
@@ -21,7 +22,7 @@ async function setAuth({ root }, line) {
 }
 
 test('the first key is copied with the commands of a rotation, which run below', () => {
-  const [first, next] = ['Give a running cluster its first key', 'Rotate the key'].map((title) => page.section(title).code({ language: 'sh' }));
+  const [first, next] = codeBlocks('first-key-copy', 'rotate-copy-key');
   assert.equal(first, next.replaceAll('key-2', 'key'));
 });
 
@@ -29,16 +30,16 @@ async function followRotation(site) {
   const section = page.section('Rotate the key');
   const [afterAdding, showStatus, afterRemoving] = section.spans.filter((span) => span.startsWith('sudo glbpctl '));
   const signsWithNewKey = section.spans.find((span) => span.startsWith('signs with '));
-  const [bothKeys, newKey] = section.blocks.filter(({ language }) => language === 'json').map(({ code }) => code);
+  const [bothKeys, newKey] = codeBlocks('rotate-both-keys', 'rotate-new-key');
   const runOn = ({ name }, command) => pasteAndSucceed(site, `ssh ${name} ${command}`);
   const untilShown = (host, text) => eventually(async () => {
     const status = await runOn(host, showStatus);
     assert.ok(status.includes(text), status);
   });
 
-  await pasteAndSucceed(site, section.code({ language: 'sh' }));
+  await pasteAndSucceed(site, codeBlock('rotate-copy-key'));
   for (const host of site.hosts) {
-    if (host.name === 'bff-3') await untilShown(site.hosts[0], section.code({ containing: 'Warning' }).trim());
+    if (host.name === 'bff-3') await untilShown(site.hosts[0], codeBlock('rotate-warning').trim());
     await setAuth(host, bothKeys);
     await runOn(host, afterAdding);
   }
@@ -76,13 +77,13 @@ test('Security', { timeout: 180_000 }, async (t) => {
   });
 
   await t.test('doctor accepts the URL that the guide and the runbook give it', async () => {
-    const command = readPage('docs/guide.md').section('What doctor checks').code();
-    assert.equal(readPage('docs/runbook.md').intro.code({ language: 'sh' }), command);
+    const command = codeBlock('doctor-from-outside');
+    assert.equal(codeBlock('runbook-doctor'), command);
     await eventually(async () => assert.match(await bff1.root.run(command), /^nothing is wrong$/m));
   });
 
   await t.test('the second key reaches the other host, and only the agent can read it', async () => {
-    await pasteAndSucceed(site, page.section('After a compromise').code({ containing: 'genkey' }));
+    await pasteAndSucceed(site, codeBlock('compromise-new-key'));
     const [original, copy] = await Promise.all([bff1, bff2].map((host) => host.shell('glbpd').run('cat /etc/glbpd/key-2')));
     assert.match(original, /^\S{32,}\n$/);
     assert.equal(copy, original);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { API_LINE, FIVE_LINES, SHOP_BY_HAND, SHOP_WITH_INCLUDES } from '../../support/https-setup.mjs';
+import { codeBlock, codeBlocks } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { isNginxAtLeast } from '../../support/nginx.mjs';
 import { eventually } from '../../support/wait.mjs';
@@ -14,14 +15,12 @@ import { readerTest } from './start-reader.mjs';
 
 const https = readHttps();
 const page = readPage('docs/variants.md');
-const check = readPage('docs/go-live.md').section('A stopped BFF');
-const ownCors = page.section('If nginx adds CORS headers');
 
 const [SHOP, BY_HAND] = [SHOP_WITH_INCLUDES, SHOP_BY_HAND].map((block) => replace(block, '/var/www', '/run'));
 const SHOP_PATH = '/etc/nginx/conf.d/shop.conf';
 const WWW = 'https://www.example.com';
-const RUNNING = stepsOf(page.code({ language: 'console', containing: '$ headers' }));
-const STOPPED = stepsOf(check.code({ language: 'console' }));
+const RUNNING = stepsOf(codeBlock('by-hand-headers'));
+const STOPPED = stepsOf(codeBlock('rehearse-stopped-bff'));
 const DOCTOR = stepsOf(https.check).at(-1).command;
 const CREDENTIALS = 'access-control-allow-credentials: true';
 
@@ -63,13 +62,13 @@ async function adoptByHand(reader, bff = https.bff) {
   await copyErrorsFile(reader.site);
   await install(reader, BY_HAND);
   reader.saveConfig(https.config);
-  await reader.paste(https.createKey + page.section("The agent's files").code({ language: 'sh' }));
+  await reader.paste(https.createKey + codeBlock('by-hand-start-agents'));
   await reader.type(https.check);
 }
 
 /** Types the steps for a page at `origin`. Resolves with the lines of each response that differs from the printed one. */
 async function wrongOutputs(reader, steps, origin = HTTPS_SITE) {
-  const definitions = replace(check.code({ language: 'sh' }), HTTPS_SITE, origin);
+  const definitions = replace(codeBlock('headers-function'), HTTPS_SITE, origin);
   const wrong = [];
   for (const { command, output } of steps) {
     const printed = await reader.paste(`${definitions}\n${command}`);
@@ -110,7 +109,7 @@ const mergeTest = isNginxAtLeast('1.29.3') ? readerTest : (title) => test(title,
 describe('the checks of the API', SIDE_BY_SIDE, () => {
   for (const [place, line] of [["the API's location", 'location /api/ {'], ['the server block', 'server {']]) {
     readerTest(`CORS headers in ${place} fail every request, until those of the BFF are hidden`, 3, async (reader, site) => {
-      const [search, cured] = ownCors.codes();
+      const [search, cured] = codeBlocks('own-cors-search', 'own-cors-nginx');
       const asOtherCaller = () => reader.app.fetchWithoutClient('https://bff-1.shop.example.com/api/hello');
       await adopt(reader);
       const customer = await openShop(reader, https);
@@ -131,7 +130,7 @@ describe('the checks of the API', SIDE_BY_SIDE, () => {
   }
 
   mergeTest('with add_header_inherit merge, CORS headers fail every order, until they are in a location', 3, async (reader) => {
-    const [, cors] = ownCors.codes();
+    const cors = codeBlock('own-cors-nginx');
     const merging = addBelow('server {', 'add_header_inherit merge; add_header X-Frame-Options DENY always;');
     await adopt(reader);
     const customer = await openShop(reader, https);

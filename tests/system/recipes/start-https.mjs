@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { AGENT_FILE, BFF_BY_HAND, BFF_WITH_INCLUDES, CDN_HINTS, CDN_LISTS, TRIAL_CLIENT } from '../../support/https-setup.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { replace } from './page.mjs';
@@ -12,7 +13,7 @@ import { addClient } from './start-reader.mjs';
 import { Customer, shopBff } from './start-shop.mjs';
 
 export const HTTPS_SITE = 'https://shop.example.com';
-const DEPLOY = readPage('docs/deploys.md').intro.code({ language: 'sh', containing: 'drain all --wait' });
+const DEPLOY = codeBlock('deploy-one-host');
 /** A BFF whose connection the heartbeats keep open takes 35 s or more. */
 const EXIT_LIMIT_S = 15;
 /** The BFF holds an order for this long, so the order is still running when the test kills that BFF. */
@@ -30,15 +31,14 @@ const lineWith = (file, option) => new RegExp(`^ *${option}: .*\n`, 'm').exec(fi
  * These tests serve the app from a static host. ./live-site.mjs follows every step of docs/https.md.
  */
 export function readHttps() {
-  const [page, variants] = [readPage('docs/https.md'), readPage('docs/variants.md')];
-  const certbotLoop = variants.section('A new host').code({ language: 'sh' });
-  const agents = page.section(/^3\. /);
-  const [createKey, setupLoop] = agents.code({ language: 'sh' }).split(/(?=^\(for )/m);
+  const certbotLoop = codeBlock('new-host-certbot');
+  const agents = readPage('docs/https.md').section(/^3\. /);
+  const [createKey, setupLoop] = codeBlock('https-start-agents').split(/(?=^\(for )/m);
   const [connections, firstLine] = [/^worker_connections \d+;$/, /^worker_rlimit_nofile \d+;$/].map((line) =>
     agents.spans.find((span) => line.test(span)) ?? assert.fail(`docs/https.md has no ${line}`));
   return {
     nginx: BFF_BY_HAND,
-    caddy: variants.code({ language: 'caddyfile' }),
+    caddy: codeBlock('caddy-site'),
     limits: {
       connections: `sed -i 's/worker_connections [0-9]*;/${connections}/' /etc/nginx/nginx.conf`,
       files: `sed -i '1i ${firstLine}' /etc/nginx/nginx.conf`,
@@ -47,9 +47,9 @@ export function readHttps() {
     createKey,
     setupLoop,
     config: AGENT_FILE,
-    agentsLoop: variants.section("The agent's files").code({ language: 'sh' }).replace(/^.*<key &&\n/m, ''),
-    bff: shopBff(page.code({ language: 'js', containing: 'glbpGateway(' })),
-    check: variants.code({ language: 'console', containing: 'glbpctl doctor' }),
+    agentsLoop: codeBlock('by-hand-start-agents').replace(/^.*<key &&\n/m, ''),
+    bff: shopBff(codeBlock('https-bff')),
+    check: codeBlock('by-hand-pool'),
     clientLines: lineWith(CDN_LISTS, 'agents') + lineWith(TRIAL_CLIENT, 'credentials'),
     gatewaysLine: lineWith(CDN_LISTS, 'gateways'),
     allowLine: lineWith(TRIAL_CLIENT, 'allow'),

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { sleep } from '../../support/cluster/sh.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { Recipe, replace } from './page.mjs';
 import { deployBff } from './start-hosts.mjs';
@@ -14,7 +14,7 @@ const TOKEN_MS = 5000;
 const OUTAGE_MS = 15_000;
 /** Longer than the client's longest back-off. */
 const RECONNECT_MS = 60_000;
-const RECIPE = readPage('client/recipes.md').section('A token that expires').code();
+const RECIPE = codeBlock('client-expiring-token');
 
 /** A token is the time at which it expires. */
 const SOCKET_SERVER = `
@@ -53,8 +53,8 @@ async function servePlain(reader) {
   const agents = new Recipe('Start the agents', 'tutorial.md');
   // The page and the BFFs have different sites here, so no cookie could carry a login.
   await deployBff(reader.site, replace(shopBff(), '!request.session.user', 'false') + SOCKET_SERVER);
-  reader.saveConfig(agents.take('jsonc'));
-  await reader.paste(agents.take('sh'));
+  reader.saveConfig(agents.take('tutorial-config'));
+  await reader.paste(agents.take('tutorial-start-agents'));
   await reader.roles();
   return addClient()[0];
 }

@@ -19,13 +19,13 @@ const withHosts = (config) =>
 readerTest('a site on the ports 3000 and 8443 moves behind nginx, with an open page, a stored pool and an old bundle', 3, async (reader, site) => {
   const { app } = reader;
   const [old, move] = [new Recipe('Serve HTTPS without a proxy'), new Recipe('Move the site behind a proxy')];
-  const [oldConfig, https] = [old.take('jsonc'), readHttps()];
+  const [oldConfig, https] = [old.take('no-proxy-config'), readHttps()];
   const origins = [...OLD_ORIGINS, move.spans.find((span) => span.startsWith('https://'))];
 
   await site.each((host) => host.install());
-  await deployBff(site, shopBffAt(old.take('js')));
+  await deployBff(site, shopBffAt(old.take('no-proxy-bff')));
   reader.saveConfig(withUrlAllow(oldConfig, OLD_ORIGINS));
-  await reader.paste(old.take('sh'));
+  await reader.paste(old.take('no-proxy-copy'));
   await reader.roles();
 
   // Step 1.
@@ -33,7 +33,7 @@ readerTest('a site on the ports 3000 and 8443 moves behind nginx, with an open p
     await host.root.save(withUrlAllow(oldConfig, origins), '/etc/glbpd/gateway.json');
     await host.root.run('glbpctl reload');
   });
-  await app.build(appWith(`${old.take('ts')}credentials: 'include', allow: ${JSON.stringify(origins)},\n`));
+  await app.build(appWith(`${old.take('no-proxy-agents')}credentials: 'include', allow: ${JSON.stringify(origins)},\n`));
   await app.checkTypes();
   await app.start();
   await app.open(HTTPS_SITE);
@@ -46,7 +46,7 @@ readerTest('a site on the ports 3000 and 8443 moves behind nginx, with an open p
   await reader.roles();
 
   // Steps 2 and 3.
-  const [oldPool, drainAndMove, undrain] = [move.take('nginx'), move.take('sh'), move.take('sh')];
+  const [oldPool, drainAndMove, undrain] = [move.take('move-nginx'), move.take('move-drain'), move.take('move-undrain')];
   const { hosts, failed } = await customer.orderDuring(async () => {
     await addProxy(reader, https, 'nginx');
     reader.saveConfig(withHosts(withUrlAllow(https.config, origins)));

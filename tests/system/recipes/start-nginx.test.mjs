@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { replace } from './page.mjs';
 import { reconfigure } from './start-hosts.mjs';
 import { openShop, orderAfterCrash, readHttps, serveHttps } from './start-https.mjs';
@@ -55,7 +55,7 @@ readerTest('an upload takes few round trips only with the larger buffer', 3, asy
 
   // A round trip carries one buffer, of 1 MiB or of 64 KiB.
   const withoutBuffer = https.nginx.replace(/^.*client_body_buffer_size.*\n/m, '');
-  const deploysLines = readPage('docs/deploys.md').section('A slow upload').code({ language: 'nginx' });
+  const deploysLines = codeBlock('unbuffered-uploads');
   assert.ok(await roundTripsWith('as printed', https.nginx) < 50);
   assert.ok(await roundTripsWith('docs/deploys.md', replace(withoutBuffer, 'location / {', `location / { ${deploysLines}`)) < 50);
   assert.ok(await roundTripsWith('without the buffer', withoutBuffer) > 150);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { paste, pasteAndSucceed } from './first-page.mjs';
 import { pathOf, Recipe, shows, stepsOf } from './page.mjs';
@@ -12,7 +12,7 @@ import { App } from './start-app.mjs';
 import { bootPlainHosts } from './start-hosts.mjs';
 
 /** The line of docs/https.md that lists the hosts, which stays in effect in the reader's shell. */
-const [HOSTS] = /^hosts=.*/.exec(readPage('docs/https.md').section(/^1\. /).code());
+const [HOSTS] = /^hosts=.*/.exec(codeBlock('https-prepare-hosts'));
 
 /** Removes from a log what differs between runs, and a check's URL, which differs with HTTPS. */
 const withoutRunValues = (text) => text.replaceAll(/(slot|term|table|check) \S*\w/g, '$1');
@@ -95,13 +95,13 @@ export function readerTest(title, hosts, follow, timeout = 600_000) {
 
 /** Returns the app's files after the tutorial has added the client: one set for each form of main.ts. */
 export function addClient(step = new Recipe('Add the client to the app', 'tutorial.md')) {
-  const [http, forMain, forApp] = [step.take('ts'), step.take('ts'), step.take('ts')];
+  const [http, forMain, forApp] = [step.take('tutorial-http'), step.take('tutorial-plugin'), step.take('tutorial-button-import')];
   const [imports, use] = forMain.split('\n\n');
   const [component, element, lastLine] = ['src/components/', '<', 'createApp(App)'].map((start) =>
     step.spans.find((span) => span.startsWith(start)) ?? assert.fail(`docs/tutorial.md has no "${start}"`));
   const sources = {
     [pathOf(http)]: http,
-    [component]: step.take('vue'),
+    [component]: step.take('tutorial-button'),
     'src/App.vue': NEW_APP.replace('</script>', `${forApp}$&`).replace('</template>', `${element}$&`),
   };
   return [`const app = createApp(App)\n${use}app.mount('#app')\n`, lastLine]

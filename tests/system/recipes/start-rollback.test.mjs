@@ -1,7 +1,7 @@
 // Rollbacks on the site of docs/https.md, while a customer keeps ordering: of a bad release of the BFF, and of the agents.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { lacks, LAST_RELEASE } from '../../support/releases.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { replace } from './page.mjs';
@@ -10,7 +10,7 @@ import { openShop, readHttps, serveHttps } from './start-https.mjs';
 import { readerTest } from './start-reader.mjs';
 
 const https = readHttps();
-const DEPLOY = readPage('docs/deploys.md').intro.code({ language: 'sh', containing: 'drain all --wait' });
+const DEPLOY = codeBlock('deploy-one-host');
 const QUEUE_MS = 1000;
 
 /** A release that delays every response by the time in a file that all hosts share. No middleware reaches /health, so the server delays that. */

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep } from '../../support/cluster/sh.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { until } from '../../support/wait.mjs';
 import { replace } from './page.mjs';
 
-const [SHARED_COOKIE] = /^const shared = .*/m.exec(readPage('docs/https.md').section('Let the cookies reach every host').code());
-const START_BFF = readPage('docs/tutorial.md').code({ containing: '// server.mjs' });
+const [SHARED_COOKIE] = /^const shared = .*/m.exec(codeBlock('https-shared-cookies'));
+const START_BFF = codeBlock('tutorial-bff');
 const [START_GATEWAY] = /^glbpGateway\(.*/ms.exec(START_BFF);
 const ORDER_EVERY_MS = 100;
 

@@ -1,6 +1,7 @@
 // Follows the plain setup of docs/tutorial.md, variants.md and compose.md, with the BFF in Express and the app in Chromium. Then it adds a fourth host and deploys, as their links say.
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
+import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { paste } from './first-page.mjs';
@@ -16,7 +17,6 @@ import { Customer } from './start-shop.mjs';
 
 const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
 const page = readPage('docs/tutorial.md').section('The plain setup');
-const deploys = readPage('docs/deploys.md');
 
 const DEV_SERVER = 'http://localhost:5173';
 
@@ -42,7 +42,7 @@ async function stopBff(reader, step, reason = 'connection refused)') {
   await reader.app.greet();
   const hasLeftFailedGateway = await reader.app.watchNextSwitch();
   const names = { 'bff-3': await reader.app.hostInUse() };
-  await reader.paste(rename(step.take('sh'), names));
+  await reader.paste(rename(step.take('tutorial-stop-bff'), names));
   assert.notEqual(await reader.app.greet(), names['bff-3']);
   await reader.app.untilGateways(2);
   assert.equal(await hasLeftFailedGateway(), true, 'the stop hit the gateway in use');
@@ -114,8 +114,8 @@ async function forgetOutages(reader, https) {
 async function addHost(reader, adapt = (commands) => commands) {
   const recipe = new Recipe('Add a host');
   await reader.app.untilGateways(3);
-  await reader.paste(adapt(recipe.take('sh')));
-  await reader.type(adapt(recipe.take('console')));
+  await reader.paste(adapt(recipe.take('add-host')));
+  await reader.type(adapt(recipe.take('add-host-check')));
   assert.deepEqual(recipe.unused, []);
   await reader.app.untilGateways(4);
 }
@@ -126,8 +126,8 @@ const withCompose = (commands) =>
 /** There is no container engine, so a stand-in runs the agents as the Compose file and the image would. */
 async function moveToCompose(reader, section) {
   const { site } = reader;
-  const [, image] = /docker save (\S+)/.exec(section.take('sh'));
-  const file = section.take('yaml');
+  const [, image] = /docker save (\S+)/.exec(section.take('compose-load-image'));
+  const file = section.take('compose-file');
   const { glbpd } = yaml.load(file).services;
   const [, version] = /^glbpd (\S+)/.exec(await site.hosts[0].root.run('glbpd --version'));
   assert.deepEqual([image, glbpd.image, glbpd.network_mode], [`glbpd:${version}`, image, 'host']);
@@ -138,7 +138,7 @@ async function moveToCompose(reader, section) {
     await host.root.run('systemctl stop glbpd; rm -r /etc/glbpd /run/glbpd /var/lib/glbpd');
     await host.root.save(file);
   });
-  await reader.paste(section.take('sh'));
+  await reader.paste(section.take('compose-start'));
   await assertPrivate(site.hosts[0], 3222, 'key');
   await reader.roles();
   await reader.type(withCompose('$ ssh bff-1 sudo glbpctl doctor\nnothing is wrong'));
@@ -151,7 +151,7 @@ async function moveToCompose(reader, section) {
 async function changeConfigWithCompose(reader, section) {
   const [original, command] = ['up ', 'exec '].map((start) =>
     section.spans.find((span) => span.startsWith(start)) ?? assert.fail(`docs/compose.md has no "${start}"`));
-  const loop = replace(replace(section.code({ language: 'sh', containing: original }), original, command), 'in key ', 'in ');
+  const loop = replace(replace(codeBlock('compose-start'), original, command), 'in key ', 'in ');
 
   // A mistake in the file stops the loop at the first host.
   const config = await reader.paste('cat gateway.json');
@@ -171,16 +171,16 @@ readerTest('the plain setup leads from three hosts to a failover in a browser, a
   const compose = new Recipe('Run the agents with Compose', 'compose.md');
 
   // tests/system/installation runs this block.
-  assert.equal(install.take('sh'), readPage('docs/modes/setup.md').section(/^1\. /).code({ language: 'sh' }));
+  assert.equal(install.take('tutorial-install'), codeBlock('setup-install'));
 
   const { name, version } = createRequire(import.meta.url)('../../../client/package.json');
-  for (const step of [bff, client]) assert.ok(step.take('sh').includes(`./${name}-${version}.tgz`));
+  for (const commands of [bff.take('tutorial-bff-package'), client.take('tutorial-app-package')]) assert.ok(commands.includes(`./${name}-${version}.tgz`));
 
-  await deployBff(site, bff.take('js'));
-  reader.saveConfig(agents.take('jsonc'));
-  await reader.paste(agents.take('sh'));
+  await deployBff(site, bff.take('tutorial-bff'));
+  reader.saveConfig(agents.take('tutorial-config'));
+  await reader.paste(agents.take('tutorial-start-agents'));
   await assertPrivate(site.hosts[0], 'glbpd', 'key');
-  const pool = check.take('console');
+  const pool = check.take('tutorial-pool');
   const names = await reader.roles();
   await reader.type(pool.replace(/AVG is .*/, (line) => rename(line, names)));
   await reader.type(POOL_OVER_HTTP);
@@ -219,22 +219,22 @@ readerTest('the plain setup leads from three hosts to a failover in a browser, a
   await moveToCompose(reader, compose);
   await addHost(reader, withCompose);
   await customer.logIn();
-  await deploy(customer, [await customer.order()], deploys.section('Compose').code({ language: 'sh' }));
+  await deploy(customer, [await customer.order()], codeBlock('deploy-compose'));
   await changeConfigWithCompose(reader, readPage('docs/compose.md'));
   assert.deepEqual([...sections, compose].flatMap(({ unused }) => unused), [], 'the test takes every block of the pages');
 });
 
 readerTest('the plain setup works for a BFF on port 8080, also with public names', 3, async (reader, site) => {
-  const ports = readPage('docs/config.md').section('A gateway on port 8080').code({ containing: '"listen"' });
+  const ports = codeBlock('gateway-on-8080');
   const [agentPort, bffPort] = ports.match(/\d{4}/g);
   assert.equal(bffPort, '8080');
   const withPorts = (text) => text.replaceAll('8080', agentPort).replaceAll('3000', bffPort);
   const agents = page.section('Start the agents');
-  const config = withPorts(agents.code({ language: 'jsonc' }));
+  const config = withPorts(codeBlock('tutorial-config'));
   const url = withPorts(agents.spans.find((span) => span.startsWith('"url": ')));
-  const [createKey, loop] = agents.code({ language: 'sh' }).split(/(?=^\(for )/m);
-  const pool = withPorts(page.section('Check the pool').code().replace(/ *AVG is .*\n/, '') + POOL_OVER_HTTP);
-  const server = withPorts(page.code({ language: 'js' }));
+  const [createKey, loop] = codeBlock('tutorial-start-agents').split(/(?=^\(for )/m);
+  const pool = withPorts(codeBlock('tutorial-pool').replace(/ *AVG is .*\n/, '') + POOL_OVER_HTTP);
+  const server = withPorts(codeBlock('tutorial-bff'));
 
   // The agents start before the BFFs, as they may at a boot.
   reader.saveConfig(config);
@@ -256,7 +256,7 @@ readerTest('the plain setup works for a BFF on port 8080, also with public names
 });
 
 readerTest('the BFF of the tutorial finishes a POST after SIGTERM, and then exits, only with exitOnSigterm', 1, async (reader, site) => {
-  const server = replace(page.code({ language: 'js' }), 'glbpGateway(app', `
+  const server = replace(codeBlock('tutorial-bff'), 'glbpGateway(app', `
     app.post('/api/orders', (request, response) => {
       process.kill(process.pid, 'SIGTERM')
       setTimeout(() => response.send('ordered'), 500)

@@ -1,5 +1,4 @@
 // How tests/support/figures.mjs rewrites the page of benchmarks and the READMEs, and the check tests/lint/figures.mjs.
-// lint/manual: this file works on copies of pages.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

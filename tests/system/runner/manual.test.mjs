@@ -1,86 +1,75 @@
-// The check tests/lint/manual.mjs, in a small tree with one page and a few tests.
-// lint/manual: this file works on pages of its own.
+// The check tests/lint/manual.mjs and the reader of named blocks, in a small tree with two pages and a few tests.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 
-const COPIED = ['client/package.json', 'tests/lint/files.mjs', 'tests/lint/manual.mjs', 'tests/lint/manual', 'tests/support/markdown.mjs',
-  'tests/support/block-selection.mjs'];
-const PARSER = 'tests/lint/manual/node_modules';
-const block = (language, code) => `\`\`\`${language}\n${code}\n\`\`\`\n`;
-const [DRAIN, UNDRAIN, UNIT] = [block('sh', 'drain'), block('sh', 'undrain'), block('ini', '[Unit]')];
-const PAGE = `# Deploys\n## Steps\n${DRAIN}${UNDRAIN}Wait for \`5\` seconds, or add \`--force\`.\n## Unit\n${UNIT}## Other\n${block('json', '{}')}`;
-const IMPORT = "import { readPage } from './support/markdown.mjs';\n";
+const [CHECK, PRINT] = ['tests/lint/manual.mjs', 'tests/support/code-blocks.mjs'];
+const COPIED = [CHECK, PRINT, 'tests/lint/files.mjs', 'tests/support/manual.mjs', 'tests/support/markdown.mjs'];
+const block = (info, code) => `\`\`\`${info}\n${code}\n\`\`\`\n`;
+const [DRAIN, DRAINED, UNIT] = [block('sh name=drain', 'glbpctl drain'), block('text name=drain-output', 'done'), block('ini name=unit', '[Unit]')];
+const PAGE = `# Deploys\n## Steps\n${DRAIN}${DRAINED}Add \`--force\`.\n## Unit\n${UNIT}## Other\n${block('json', '{}')}`;
 
 const FILES = {
   'docs/deploys.md': PAGE,
-  'tests/helper.mjs': `${IMPORT}export const part = (title) => readPage('docs/deploys.md').section(title);`,
-  'tests/steps.mjs': `import { test } from 'node:test';
-    import { part } from './helper.mjs';
-    test('steps', async (t) => {
-      const [drain] = part('Steps').codes();
-      const [, seconds] = /Wait for .(\\d+)/.exec(part('Steps').text);
-      await t.run(drain, seconds, part('Steps').spans.find((span) => span.startsWith('--')));
-    });`,
-  'tests/unit.sh': 'unit=$(node tests/support/code-blocks.mjs docs/deploys.md --section Unit)',
+  'docs/deploys.zh.md': PAGE,
+  'docs/modes/setup.md': '# Setup\n## Steps\n',
+  'client/test/unit.ts': "codeBlock('unit')",
+  'tests/steps.sh': 'node tests/support/code-blocks.mjs --into "$dir/steps" \\\n    drain drain-output || exit 1',
+  'tests/force.mjs': `const page = readPage('docs/deploys.md');
+    page.section('Steps').spans.find((span) => span.startsWith('--'));`,
 };
 
-/** Records the blocks of FILES, writes the changed files, and runs the check with these arguments. */
-function checkAfter(t, changed, ...args) {
+/** Writes FILES with these changes. Returns the tree's root, and a function that runs a script there. */
+function makeTree(t, changed) {
   const root = mkdtempSync(join(tmpdir(), 'glbp-manual-'));
   t.after(() => rmSync(root, { recursive: true }));
-  for (const path of COPIED) cpSync(path, join(root, path), { recursive: true, filter: (source) => !source.endsWith(PARSER) });
-  symlinkSync(resolve(PARSER), join(root, PARSER));
-  mkdirSync(join(root, 'client/test'));
-
-  const check = (files, ...options) => {
-    for (const [path, text] of Object.entries(files)) {
-      mkdirSync(dirname(join(root, path)), { recursive: true });
-      writeFileSync(join(root, path), text);
-    }
-    const { status, stdout, stderr } = spawnSync(process.execPath, ['tests/lint/manual.mjs', ...options], { cwd: root, encoding: 'utf8' });
-    return { status, output: stdout + stderr };
-  };
-  assert.deepEqual(check(FILES, '--write'), { status: 0, output: '' });
-  return check(changed, ...args);
+  for (const path of COPIED) cpSync(path, join(root, path));
+  for (const [path, text] of Object.entries({ ...FILES, ...changed })) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text);
+  }
+  return { root, run: (...args) => spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8' }) };
 }
 
 const edited = (from, to) => ({ 'docs/deploys.md': PAGE.replace(from, to) });
-const newTest = (source) => ({ 'tests/new.mjs': IMPORT + source });
-const UNSEEN = /^tests\/new\.\w+:\d: the check cannot tell/;
+const newTest = (source) => ({ 'tests/new.mjs': source });
 
 for (const [name, changed, expected] of [
-  ['a deleted block', edited(DRAIN, ''), /^docs\/deploys\.md:1: no test finds the sh block "drain" any more; see tests\/steps\.mjs/],
-  ['another language', edited(DRAIN, block('yaml', 'drain')), /the sh block "drain" has changed its language to "yaml"; see tests\/steps\.mjs/],
-  ['an inserted block', edited(DRAIN, block('sh', 'stop') + DRAIN), /^docs\/deploys\.md:3: a test now takes the sh block "stop"; see tests\/steps\.mjs/],
-  ['swapped blocks', edited(DRAIN + UNDRAIN, UNDRAIN + DRAIN), /the sh block "undrain" has changed places/],
-  ['a renamed heading', edited('## Steps', '## How'), /^tests\/steps\.mjs:4: docs\/deploys\.md must have one heading "Steps", but has 0/],
-  ['a reworded sentence', edited('Wait for', 'Allow'), /^tests\/steps\.mjs:5: docs\/deploys\.md has nothing for \/Wait for/],
-  ['deleted inline code', edited('`--force`', 'force'), /^tests\/steps\.mjs:6: docs\/deploys\.md has nothing for .*startsWith\('--'\)/],
-  ["a script's deleted block", edited(UNIT, ''), /^tests\/unit\.sh:1: "Unit" in docs\/deploys\.md must have one code block, but has 0/],
-  ['a heading that only a run knows', newTest("readPage('docs/deploys.md').section(process.argv[2]);"), UNSEEN],
-  ['a page that reaches its user through unknown code', newTest("structuredClone(readPage('docs/deploys.md')).code();"), UNSEEN],
-  ['a page that another program reads', newTest("spawn('cat', ['docs/deploys.md']);"), UNSEEN],
-  ['a variable in a script', { 'tests/new.sh': 'node tests/support/code-blocks.mjs docs/deploys.md --section "$1"' }, UNSEEN],
-  ['a script that bypasses the reader', { 'tests/new.sh': 'sed -n 3p docs/deploys.md' }, UNSEEN],
-  ['a new test that finds the fences itself', newTest("import { readFileSync } from 'node:fs'; readFileSync('docs/deploys.md', 'utf8').split('```');"),
-    /a test now takes the json block/],
+  ['a deleted block', edited(UNIT, ''), /^client\/test\/unit\.ts:1: the manual must have one block named "unit", but has 0/],
+  ['a name on two pages', { 'README.md': UNIT }, /one block named "unit", but has 2/],
+  ['a name that no test asks for', edited('```json', '```json name=empty'), /^docs\/deploys\.md:\d+: no test asks for the block "empty"/],
+  ['a step without a name', edited(DRAINED, DRAINED + block('sh', 'stop')), /^tests\/steps\.sh:1: .* but are drain, drain-output, the block in line 9/],
+  ['swapped steps', edited(DRAIN + DRAINED, DRAINED + DRAIN), /must be drain, drain-output, but are drain-output, drain/],
+  ['a renamed heading', edited('## Steps', '## How'), /^tests\/force\.mjs:2: docs\/deploys\.md must have one heading "Steps", but has 0/],
+  ['deleted inline code', edited('`--force`', 'force'), /^tests\/force\.mjs:2: no inline code of the manual fits startsWith\('--'\)/],
+  ['a wrong name in a list', newTest("codeBlocks(\n  'unit',\n  'units',\n);"), /^tests\/new\.mjs:1: .* named "units", but has 0/],
+  ['a wrong name in a recipe', newTest("recipe.take('units');"), /named "units", but has 0/],
+  ['a missing recipe', newTest("new Recipe('Units');"), /no page has a heading 'Units'/],
+  ['a missing page', newTest("readPage('docs/units.md');"), /^tests\/new\.mjs:1: ENOENT/],
+  ['a name that only a run knows', newTest('codeBlock(process.argv[2]);'), /^tests\/new\.mjs:1: write the names of blocks as literals/],
+  ['a variable in a script', { 'tests/new.sh': 'node tests/support/code-blocks.mjs "$1"' }, /^tests\/new\.sh:1: write the names of blocks as plain words/],
 ]) {
   test(`the check of the manual fails after ${name}`, (t) => {
-    const { status, output } = checkAfter(t, changed);
-    assert.match(output, expected);
+    const { status, stdout } = makeTree(t, changed).run(CHECK);
+    assert.match(stdout, expected);
     assert.equal(status, 1);
   });
 }
 
-test('the check of the manual allows a cut of what no test takes', (t) => {
-  assert.deepEqual(checkAfter(t, edited(/## Other.*/s, '')), { status: 0, output: '' });
+test('the check of the manual allows a cut of what no test takes, and the move of a block to another page', (t) => {
+  const { status, stdout } = makeTree(t, { ...edited(/## Unit.*/s, ''), 'client/README.md': UNIT }).run(CHECK);
+  assert.deepEqual([status, stdout], [0, '']);
 });
 
-test('--write accepts an inserted block, but no missing heading', (t) => {
-  assert.equal(checkAfter(t, edited(DRAIN, block('sh', 'stop') + DRAIN), '--write').status, 0);
-  assert.equal(checkAfter(t, edited('## Steps', '## How'), '--write').status, 1);
+test('a script prints one block, or writes the steps of a procedure to files', (t) => {
+  const { root, run } = makeTree(t);
+  assert.equal(run(PRINT, 'drain').stdout, 'glbpctl drain\n');
+  assert.equal(run(PRINT, 'drain', 'unit').status, 1);
+
+  assert.equal(run(PRINT, '--into', 'steps', 'drain', 'drain-output').status, 0);
+  const written = readdirSync(join(root, 'steps')).map((name) => [name, readFileSync(join(root, 'steps', name), 'utf8')]);
+  assert.deepEqual(written, [['01.sh', 'glbpctl drain\n'], ['02.text', 'done\n']]);
 });

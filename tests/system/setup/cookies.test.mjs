@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { sleep } from '../../support/cluster/sh.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { OLD_COOKIES, RENAMED_COOKIES, renamedAgain } from '../../support/renaming.mjs';
 import { replace } from '../recipes/page.mjs';
 import { GUARDS, LOGINS, refreshLogin, tokenLogin } from './cookies/bffs.mjs';
@@ -12,7 +12,7 @@ import { HOSTS, launchBrowser, Site } from './cookies/site.mjs';
 const OFF = { enabled: false, xsrfCookieName: 'shop.xsrf' };
 const ON = { ...OFF, enabled: true };
 const [STORE, LONG] = [LOGINS['a session store'], LOGINS['a login cookie of 1,200 characters']].map((login) => ({ login }));
-const TOKEN_FUNCTIONS = readPage('docs/client.md').code({ containing: 'deleteToken' });
+const TOKEN_FUNCTIONS = codeBlock('token-cookie-functions');
 
 let browser;
 before(async () => { browser = await launchBrowser(); });

@@ -5,7 +5,7 @@ import { describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { assertFollowsHealth, startAgent } from '../../support/health-route.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlock } from '../../support/manual.mjs';
 import { until } from '../../support/wait.mjs';
 import { APPS, startApp } from './health/apps.mjs';
 
@@ -44,7 +44,7 @@ describe('health routes', SIDE_BY_SIDE, () => {
 
   test("the page's curl prints the status", async (t) => {
     const gateway = await startApp(t, APPS.Express());
-    const command = readPage('docs/health.md').code({ language: 'sh', containing: 'curl' });
+    const command = codeBlock('health-curl');
     gateway.setReady(false);
     assert.equal((await promisify(exec)(command.replace(/https?:\/\/[^/]+/, gateway.url))).stdout, '503\n');
   });
@@ -62,7 +62,7 @@ describe('health routes', SIDE_BY_SIDE, () => {
       const { url } = await startApp(t, APPS.Express(line + secure));
       return (await fetch(`${url}/api/echo`, { headers: { 'X-Forwarded-Proto': 'https' } })).headers.has('Set-Cookie');
     };
-    assert.equal(await setsCookie(readPage('docs/health.md').code({ containing: 'trust proxy' })), true);
+    assert.equal(await setsCookie(codeBlock('trust-proxy')), true);
     assert.equal(await setsCookie(''), false);
   });
 

@@ -5,16 +5,17 @@ import { get } from 'node:https';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { launch } from '../../support/browser/engines.mjs';
+import { codeBlock, codeBlocks } from '../../support/manual.mjs';
 import { until } from '../../support/wait.mjs';
-import { shippedNginxFiles } from '../../support/nginx.mjs';
+import { shippedNginxFiles, withSiteNames } from '../../support/nginx.mjs';
 import { buildApp } from './lib/build-app.mjs';
-import { block, change, clientConfig, firstConfig, pages, siteFile } from './lib/page.mjs';
+import { change, clientConfig, firstConfig, siteFile } from './lib/page.mjs';
 import { Site, startSite } from './lib/site.mjs';
 
 const HEALTH_LOCATION = /^location = \/health \{.*?^\}/ms;
 
 /** The rehearsal's commands: one that stops a BFF, and one that starts it again. */
-const rehearsal = (site) => block(site.id, 'systemctl stop bff').split('\n');
+const rehearsal = (site) => withSiteNames(codeBlock('setup-stop-bff'), site.id).split('\n');
 
 /** Stops the BFF, and resolves with the status's line about the check. */
 async function rehearse(site) {
@@ -62,7 +63,7 @@ async function killBffUnderApp(t, site) {
 test('the lines that the page shows are the marked lines of the shipped files', () => {
   for (const [name, text] of Object.entries(shippedNginxFiles)) {
     const marked = [...text.matchAll(/# EDIT.*\n *(.*\n)/g)].map(([, line]) => line).join('');
-    const shown = pages.codes('nginx').find((code) => code.startsWith(`# in ${name}`)) ?? '';
+    const shown = codeBlocks('setup-health-nginx', 'setup-client-glbpd-conf', 'setup-client-server-conf').find((code) => code.startsWith(`# in ${name}`)) ?? '';
     assert.equal(shown.replace(/.*\n/, ''), marked);
   }
 });
@@ -82,16 +83,16 @@ test('the page as written', async (t) => {
   const site = await startSite(t, { build: buildApp });
 
   await t.test('doctor finds nothing', async () => {
-    assert.match(await site.run(block(site.id, '--origin')), /nothing is wrong/);
+    assert.match(await site.run(withSiteNames(codeBlock('setup-client-doctor'), site.id)), /nothing is wrong/);
   });
 
   await t.test('curl prints what the page shows', async () => {
-    const { stdout } = await promisify(execFile)('bash', ['-ec', block(site.id, 'curl -si')]);
-    assert.equal(stdout.replaceAll(/ ?\r/g, ''), block(site.id, 'HTTP/2'));
+    const { stdout } = await promisify(execFile)('bash', ['-ec', withSiteNames(codeBlock('setup-client-cors-check'), site.id)]);
+    assert.equal(stdout.replaceAll(/ ?\r/g, ''), withSiteNames(codeBlock('setup-client-cors-output'), site.id));
   });
 
   await t.test('in the rehearsal, the check goes Down, and the host comes back', async () => {
-    const shown = block(site.id, 'Track check');
+    const shown = withSiteNames(codeBlock('setup-stop-bff-output'), site.id);
     const withoutNumbers = (line) => line.replace(/[\d.]+ ms.*/s, '');
     assert.equal(withoutNumbers(await rehearse(site)), withoutNumbers(shown));
     await site.run(rehearsal(site)[1]);

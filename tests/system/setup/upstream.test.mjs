@@ -10,7 +10,7 @@ import { test } from 'node:test';
 import { Process } from '../../support/cluster/process.mjs';
 import { run } from '../../support/cluster/sh.mjs';
 import { SHOP_BY_HAND } from '../../support/https-setup.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { codeBlocks } from '../../support/manual.mjs';
 import { isNginxAtLeast, withCertificate } from '../../support/nginx.mjs';
 import { until } from '../../support/wait.mjs';
 import { change } from './lib/page.mjs';
@@ -21,7 +21,7 @@ const REUSES_BY_DEFAULT = isNginxAtLeast('1.29.7');
 /** Fewer than the runbook's limit, and than the 32 connections that nginx keeps. */
 const CALLERS = 30;
 
-const [LIMIT, LOCATION] = readPage('docs/runbook.md').section('Limit the requests in nginx').codes('nginx');
+const [LIMIT, LOCATION] = codeBlocks('limit-upstream', 'limit-location');
 const LIMITED = LIMIT + change(BFF_CONF, /location \/ \{[^}]*\}/, LOCATION);
 const SHOP = withCertificate(SHOP_BY_HAND, '/etc/ssl/site.pem', '/etc/ssl/site.key');
 const NO_REUSE = advised('keepalive_requests 1;');

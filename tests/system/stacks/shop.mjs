@@ -5,8 +5,10 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { launch } from '../../support/browser/engines.mjs';
 import { Process } from '../../support/cluster/process.mjs';
+import { codeBlock } from '../../support/manual.mjs';
+import { withSiteNames } from '../../support/nginx.mjs';
 import { until } from '../../support/wait.mjs';
-import { block, ROOT, siteFile, withoutGlbpd } from '../setup/lib/page.mjs';
+import { ROOT, siteFile, withoutGlbpd } from '../setup/lib/page.mjs';
 import { Site } from '../setup/lib/site.mjs';
 
 const START_MS = 120000;
@@ -68,7 +70,7 @@ export async function openAdopted(t, stack, { size = 1, edit = (text) => text, e
   const config = edit(siteFile(site.id));
   await Promise.all([
     // The example's last line requests a route that these apps do not have.
-    buildPage(site, stack, block(site.id, 'createGlbp').replace(/^const orders.*/m, '')),
+    buildPage(site, stack, withSiteNames(codeBlock('setup-client-create'), site.id).replace(/^const orders.*/m, '')),
     ...site.hosts.flatMap((host) => [startApp(host, stack, { COOKIE_DOMAIN: 'shop.test', ...env }), host.startNginx(config)]),
   ]);
   for (const host of site.hosts) host.startAgent();

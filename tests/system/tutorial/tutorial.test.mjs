@@ -6,7 +6,8 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Markdown, readPage } from '../../support/markdown.mjs';
+import { codeSteps } from '../../support/manual.mjs';
+import { readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
 import { followPageSteps } from './demo-page.mjs';
 import { startProxy } from './proxy.mjs';
@@ -16,9 +17,9 @@ const START_MS = 600_000; // the demo may have to build glbpd
 const FINISHED = 'the command has finished';
 
 /** The page's commands, each with its prompt and the lines of its output. */
-function readSteps(page) {
-  return new Markdown(page).codes('console')
-    .flatMap((block) => block.split(/^(?=[$>] )/m))
+function readSteps() {
+  return codeSteps('demo-start', 'demo-pool', 'demo-kill-leader', 'demo-log', 'demo-doctor', 'demo-restart', 'demo-drain', 'demo-undrain', 'demo-quit')
+    .flatMap(({ code }) => code.split(/^(?=[$>] )/m))
     .map((step) => {
       const [command, ...output] = step.trimEnd().split('\n');
       return { prompt: command[0], command: command.slice(2), output: output.filter((line) => line !== '...') };
@@ -83,8 +84,7 @@ function untilPageIsServed(url, demo) {
 test('the commands of the tutorial print what it shows, also with http_proxy set', async (t) => {
   const parent = mkdtempSync(join(tmpdir(), 'glbp-tutorial-'));
   const dir = join(parent, 'demo');
-  const page = readPage('docs/tutorial.md').sections(/^\d\. /).map(({ text }) => text).join('');
-  const [start, ...steps] = readSteps(page).map((step) => ({ ...step, command: step.command.replaceAll('/tmp/demo', dir) }));
+  const [start, ...steps] = readSteps().map((step) => ({ ...step, command: step.command.replaceAll('/tmp/demo', dir) }));
   assert.equal(steps.at(-1).command, 'q');
   const proxy = await startProxy(t);
   const demo = openTerminal(proxy, 'script', '--quiet', '--return', '--command', start.command, '/dev/null');

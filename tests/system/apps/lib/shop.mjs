@@ -5,7 +5,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Process } from '../../../support/cluster/process.mjs';
 import { BFF_BY_HAND } from '../../../support/https-setup.mjs';
-import { readPage } from '../../../support/markdown.mjs';
+import { codeBlocks } from '../../../support/manual.mjs';
 import { nginxTempPaths, shippedNginxFiles, withCertificate, withSiteNames, writeNginxFiles } from '../../../support/nginx.mjs';
 import { until } from '../../../support/wait.mjs';
 import { bundle, folder, library } from './project.mjs';
@@ -13,7 +13,15 @@ import { listen } from './server.mjs';
 
 const { SITE_DIR } = process.env;
 const express = library('express');
-const blocks = ['client/README.md', 'client/recipes.md', 'docs/modes/setup-client.md'].flatMap((path) => readPage(path).codes());
+const blocks = codeBlocks(
+  'client-http', 'client-orders-store', 'client-main', 'client-development', 'client-vite-proxy', 'client-playwright-config',
+  'client-playwright-test', 'client-fake', 'client-component-test', 'client-mockjs', 'client-upload', 'client-chunks', 'client-download',
+  'client-expiring-token', 'client-reconnect', 'client-vueuse', 'client-graphql-ws', 'client-stomp', 'client-partysocket',
+  'client-socket-io', 'client-graphql', 'client-openapi', 'client-report', 'client-express-bff', 'client-session', 'client-canary',
+  'client-faults', 'client-two-pools', 'client-one-domain-nginx', 'client-one-domain', 'client-after-scheduler', 'client-alive',
+  'client-maintenance', 'client-sentry', 'client-workbox-offline', 'client-workbox-cached', 'client-react', 'client-nuxt',
+  'client-ssr-server', 'client-ssr-page', 'client-vite-plugin', 'client-vite-client', 'client-runtime-settings', 'setup-client-shop-nginx',
+);
 const INCLUDE = /include glbpd-server\.conf;/;
 const HOSTS = [1, 2, 3];
 let shops = 0;

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { transformSync } from 'esbuild';
 import { TAKE_ORDER } from '../../../support/drained-exit.mjs';
-import { section, SITE_AND_READY, startGateway } from '../../../support/health-route.mjs';
+import { SITE_AND_READY, startGateway } from '../../../support/health-route.mjs';
+import { codeBlock } from '../../../support/manual.mjs';
 import { installNodeEntry } from '../../../support/node-entry.mjs';
 import { change } from '../lib/page.mjs';
 
@@ -13,7 +14,7 @@ const DIR = mkdtempSync(join(SITE_DIR, 'apps-'));
 installNodeEntry(DIR, fileURLToPath(new URL('../node_modules', import.meta.url)));
 let count = 0;
 
-const [IMPORT] = /^import .*/.exec(section('Node').code);
+const [IMPORT] = /^import .*/.exec(codeBlock('health-node'));
 const ECHO = `
   const HEADERS = { 'X-Total-Count': '7', 'Content-Disposition': 'attachment', Vary: 'Accept-Language' }
   const echo = ({ method, headers }) => ({ method, tenant: headers['x-tenant'], cookie: headers.cookie })`;
@@ -26,7 +27,7 @@ export const APPS = {
     ${setup}
     app.all('/api/echo', (request, response) => response.set(HEADERS).json(echo(request)))
     app.post('/order', (request, response) => takeOrder().then(() => response.end()))
-    ${withServer(section('Node').code)}`,
+    ${withServer(codeBlock('health-node'))}`,
 
   Koa: (setup = '') => `
     import Router from '@koa/router'
@@ -37,7 +38,7 @@ export const APPS = {
       .all('/api/echo', (context) => { context.set(HEADERS); context.body = echo(context) })
       .post('/order', async (context) => { await takeOrder(); context.body = '' })
       .routes())
-    ${withServer(section('Node').code)}`,
+    ${withServer(codeBlock('health-node'))}`,
 
   Fastify: (setup = '', options = '') => `${IMPORT}
     import { readFileSync } from 'node:fs'
@@ -49,7 +50,7 @@ export const APPS = {
     app.all('/api/echo', (request, reply) => reply.headers(HEADERS).send(echo(request)))
     app.post('/order', () => takeOrder().then(() => ''))
     app.addHook('onClose', cleanUp)
-    ${section('Fastify').code}`,
+    ${codeBlock('health-fastify')}`,
 
   NestJS: (setup = '', metadata = '') => `${IMPORT}
     import 'reflect-metadata'
@@ -66,7 +67,7 @@ export const APPS = {
     const app = await NestFactory.create(AppModule)
     const server = app.getHttpServer()
     ${setup}
-    ${section('NestJS').code}`,
+    ${codeBlock('health-nestjs')}`,
 };
 
 /** Names the server in the page's first example, and gives it the test's `site`. */

@@ -1,6 +1,7 @@
 // The nginx lines that docs/variants.md writes by hand, for `startNginx` of ./site.mjs.
 import assert from 'node:assert/strict';
 import { API_LINE, BFF_BY_HAND } from '../../../support/https-setup.mjs';
+import { codeBlocks } from '../../../support/manual.mjs';
 import { readPage } from '../../../support/markdown.mjs';
 import { withCertificate } from '../../../support/nginx.mjs';
 import { change } from './page.mjs';
@@ -12,7 +13,8 @@ export const BFF_CONF = withCertificate(BFF_BY_HAND, '/etc/ssl/site.pem', '/etc/
 
 /** Returns `code`, which that page or the runbook must print. */
 export function advised(code) {
-  const spans = [...page.spans, ...page.codes('nginx').map((block) => block.trim()), ...readPage('docs/runbook.md').section('Behind the proxy').spans];
+  const blocks = codeBlocks('new-host-nginx', 'own-cors-nginx', 'by-hand-nginx').map((block) => block.trim());
+  const spans = [...page.spans, ...blocks, ...readPage('docs/runbook.md').section('Behind the proxy').spans];
   assert.ok(spans.includes(code), `the manual no longer has "${code}"`);
   return code;
 }

@@ -2,7 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { block, change, ROOT } from '../lib/page.mjs';
+import { codeBlock } from '../../../support/manual.mjs';
+import { withSiteNames } from '../../../support/nginx.mjs';
+import { change, ROOT } from '../lib/page.mjs';
 
 const PLAIN = `window.shop = createShop({
   fetch, xhr: axios.create(), viaFetch: axios.create({ adapter: 'fetch' }), events: (path) => new EventSource(path),
@@ -20,7 +22,7 @@ const withClient = (client) => `${client}
   });`;
 
 export async function buildPages({ id, root }) {
-  const client = block(id, 'createGlbp') + change(block(id, 'glbpAdapter'), /^import axios .*\n/m, '');
+  const client = withSiteNames(codeBlock('setup-client-create'), id) + change(withSiteNames(codeBlock('setup-client-axios'), id), /^import axios .*\n/m, '');
   const pages = { plain: PLAIN, client: withClient(client), forgetful: withClient(change(client, /^ *credentials: .*\n/m, '')) };
   for (const [name, code] of Object.entries(pages)) {
     await build({

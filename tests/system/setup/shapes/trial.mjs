@@ -4,7 +4,8 @@ import { exec } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { block } from '../lib/page.mjs';
+import { codeBlock } from '../../../support/manual.mjs';
+import { withSiteNames } from '../../../support/nginx.mjs';
 import { Site } from '../lib/site.mjs';
 import { createBff } from './bff.mjs';
 import { send, survey } from './requests.mjs';
@@ -13,7 +14,7 @@ import { addInclude, HOST_STEPS } from './steps.mjs';
 
 /** The lines that the page's grep command lists for the running nginx. It must not block the BFFs of concurrent trials. */
 async function listLines({ site, nginxFile }) {
-  const command = block(site.id, 'nginx -T').replace('ssh bff-1 sudo nginx', `nginx -e stderr -q -c ${nginxFile}`);
+  const command = withSiteNames(codeBlock('setup-client-list-nginx'), site.id).replace('ssh bff-1 sudo nginx', `nginx -e stderr -q -c ${nginxFile}`);
   return (await promisify(exec)(command)).stdout;
 }
 
@@ -45,7 +46,7 @@ const healthStatus = async (host, url) => (await send(url, { headers: { Host: ne
 
 /** The page's doctor may object only to the host being alone. */
 async function assertDoctorIsQuiet(host) {
-  const [, args] = /glbpctl (doctor.*)/.exec(block(host.site.id, '--origin'));
+  const [, args] = /glbpctl (doctor.*)/.exec(withSiteNames(codeBlock('setup-client-doctor'), host.site.id));
   const { output } = await host.ctl(...args.split(' '));
   assert.deepEqual(output.trim().split('\n').filter((line) => !/^note:|: no peers:|: no other agent found:/.test(line)), []);
 }
