@@ -12,7 +12,7 @@ const { load, same } = readme({ 'App.js': `
 `, 'Orders.js': `
   import { h } from 'vue'
   import { useGLBP } from 'glbp-client/vue'
-  import { useOrders } from '../orders.js'
+  import { useOrders } from './orders.js'
   export default {
     setup() {
       const store = useOrders()
