@@ -48,7 +48,7 @@ for (const [name, changed, expected] of [
   ['a wrong name in a list', newTest("codeBlocks(\n  'unit',\n  'units',\n);"), /^tests\/new\.mjs:1: .* named "units", but has 0/],
   ['a wrong name in a recipe', newTest("recipe.take('units');"), /named "units", but has 0/],
   ['a missing recipe', newTest("new Recipe('Units');"), /no page has a heading 'Units'/],
-  ['a missing page', newTest("readPage('docs/units.md');"), /^tests\/new\.mjs:1: ENOENT/],
+  ['a missing page', newTest("readPage('docs/units');"), /^tests\/new\.mjs:1: ENOENT/],
   ['a name that only a run knows', newTest('codeBlock(process.argv[2]);'), /^tests\/new\.mjs:1: write the names of blocks as literals/],
   ['a variable in a script', { 'tests/new.sh': 'node tests/support/code-blocks.mjs "$1"' }, /^tests\/new\.sh:1: write the names of blocks as plain words/],
 ]) {
