@@ -5,11 +5,11 @@
 # `deploy/package image` runs that. A build from the cache would lack the libraries' security fixes.
 # The target `demo`, for docker-compose.yml, adds a shell, the example gateway and the demo page.
 
-# Only the tools come from Debian unstable: GCC 16, and CMake 4.4 from experimental. The archive has Debian 12's libraries.
-FROM debian:sid-slim AS build
-RUN echo 'deb http://deb.debian.org/debian experimental main' >/etc/apt/sources.list.d/experimental.list \
-    && apt-get update && apt-get install -y --no-install-recommends ca-certificates gcc libc6-dev ninja-build pkgconf \
-    && apt-get install -y --no-install-recommends --target-release experimental cmake \
+# This stage is Debian 13, whose backports have CMake 4.4. It only provides the tools: the archive has Debian 12's libraries.
+FROM gcc:16-trixie AS build
+RUN echo 'deb http://deb.debian.org/debian trixie-backports main' >/etc/apt/sources.list.d/backports.list \
+    && apt-get update && apt-get install -y --no-install-recommends ninja-build pkgconf \
+    && apt-get install -y --no-install-recommends --target-release trixie-backports cmake \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY CMakeLists.txt LICENSE *.md ./

@@ -1,7 +1,7 @@
-# The Dockerfile's stage that builds the demo page, run without a container engine.
+# The Dockerfile without a container engine: its base images, and the stage that builds the demo page.
 phase=compute
 packages=(nodejs ca-certificates)
 
 run() {
-    run_node_test tests/system/compose/page.test.mjs
+    run_node_test tests/system/compose/{bases,page}.test.mjs
 }
