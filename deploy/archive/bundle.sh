@@ -19,9 +19,12 @@ compile_programs() {
     fi
     # Unlike DT_RUNPATH, the older DT_RPATH also applies to the libraries' own dependencies.
     local link="-Wl,-rpath-link,$libraries,--dynamic-linker=$PREFIX/lib/$loader,--disable-new-dtags,-rpath,$PREFIX/lib"
+    # Debian's GCC searches this machine's libraries before those of --sysroot, and would link against its glibc.
+    # -B puts the sysroot first, for the libraries and for the start files.
+    link+=" -B$sysroot/usr/lib/$triplet"
     quietly env -u PKG_CONFIG_PATH PKG_CONFIG_SYSROOT_DIR="$sysroot" \
         PKG_CONFIG_LIBDIR="$sysroot/usr/lib/$triplet/pkgconfig:$sysroot/usr/lib/pkgconfig:$sysroot/usr/share/pkgconfig" \
-        cmake -G Ninja -B "$work/obj" "${compiler[@]}" -DCMAKE_BUILD_TYPE=RelWithDebInfo -DGLBP_TESTS=OFF \
+        cmake --fresh -G Ninja -B "$work/obj" "${compiler[@]}" -DCMAKE_BUILD_TYPE=RelWithDebInfo -DGLBP_TESTS=OFF \
         -DCMAKE_C_FLAGS_RELWITHDEBINFO="-O2 -g -DNDEBUG -ffile-prefix-map=$PWD/=" \
         -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSROOT="$sysroot" -DCMAKE_CROSSCOMPILING_EMULATOR="$runner" \
         -DCMAKE_FIND_ROOT_PATH_MODE_{INCLUDE,LIBRARY,PACKAGE}=ONLY -DCMAKE_FIND_ROOT_PATH_MODE_PROGRAM=NEVER \
@@ -90,6 +93,7 @@ build_bundle() {
         package_of "$sysroot/usr/share/llhttp/llhttp.c"
         package_of "$sysroot/usr/include/msgpack/pack.h"
     } | sort -u | add_licenses
+    check_programs
     add_dpkg_records
     print_sbom >"$bundle/licenses/sbom.cdx.json"
     install -m 644 deploy/archive/NOTICE "$bundle"

@@ -1,6 +1,6 @@
 # A whole release: its packages on systemd hosts, and the archive and the image's files in empty roots.
 root=yes
-jobs=(hosts tests/system/package/{archive,manual,release}.test.mjs)
+jobs=(hosts tests/system/package/{archive,manual,programs,release}.test.mjs)
 builds=(release)
 packages=(debhelper lintian rpm debian-archive-keyring ca-certificates nodejs iproute2 nftables libfaketime gpg gpg-agent
     node-js-yaml jq)
