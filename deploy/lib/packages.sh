@@ -19,10 +19,10 @@ BUILD_PACKAGES=(build-essential ninja-build pkgconf "${LIBRARY_PACKAGES[@]}" 'li
 
 # require_version PROGRAM MINIMUM: fails with a message unless `PROGRAM --version` reports at least that.
 require_version() {
-    local path
-    path=$(command -v "$1") || { echo "$1 was not found: install $1 $2 or newer" >&2; return 1; }
+    local path help='see docs/install.md#get-the-build-tools'
+    path=$(command -v "$1") || { echo "$1 was not found: install $1 $2 or newer; $help" >&2; return 1; }
     [[ $("$1" --version) =~ [0-9]+(\.[0-9]+)+ ]] && printf '%s\n' "$2" "${BASH_REMATCH[0]}" | sort -CV && return
-    echo "$1 ${BASH_REMATCH[0]:-} ($path) is too old: install $1 $2 or newer, and put it first in PATH" >&2
+    echo "$1 ${BASH_REMATCH[0]:-} ($path) is too old: install $1 $2 or newer, and put it first in PATH; $help" >&2
     return 1
 }
 
@@ -33,6 +33,17 @@ require_node() {
 # CMake checks the compiler's version.
 require_cmake() {
     require_version cmake 4.4
+}
+
+# configure_cmake ARGUMENT…: configures a build. CMake keeps the first compiler that it found, even one that was too old or
+# is gone, and then ignores CC and PATH. So a build that cannot be configured from its cache starts afresh.
+configure_cmake() {
+    local output
+    if output=$(cmake "$@" 2>&1); then
+        echo "$output"
+    else
+        cmake --fresh "$@"
+    fi
 }
 
 # as_root COMMAND…: uses sudo if necessary. Only with a terminal may that ask for a password.

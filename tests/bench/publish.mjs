@@ -42,7 +42,7 @@ if (!intro.spans.includes(model)) refuse(`${PAGE} was measured on another proces
 if (!intro.text.includes(`glbpd ${version}`)) refuse(`${PAGE} is about another release. Name glbpd ${version} there, and run each step that this release affects.`);
 
 delete process.env.GLBPD; // The programs would measure that instead of this tree.
-execFileSync('bash', ['-ec', `cmake --preset release -DGLBP_TESTS=ON
+execFileSync('bash', ['-ec', `cmake --fresh --preset release -DGLBP_TESTS=ON
   cmake --build --preset release --target glbpd glbpctl glbp-link bench-least
   npm --prefix client run build`], { stdio: 'inherit' });
 

@@ -1,4 +1,4 @@
-# A plain CMake build: the paths in the units that it installs, its tests for ctest, and missing libraries.
+# A plain CMake build: the paths in the units that it installs, its tests for ctest, missing libraries, and an old compiler.
 phase=compute
 packages=("${BUILD_PACKAGES[@]}" check nodejs)
 

@@ -6,8 +6,11 @@ node_modules=(tests client/example)
 # Without optimisation, the build takes half the time. deploy/demo keeps that setting.
 prepare() {
     mkdir -p build/demo
-    flock build/demo/lock sh -ec 'cmake -G Ninja -B build/demo -DGLBP_TESTS=OFF -DCMAKE_BUILD_TYPE=None
-        cmake --build build/demo --target glbpd glbpctl' >/dev/null
+    (
+        flock 9
+        configure_cmake -G Ninja -B build/demo -DGLBP_TESTS=OFF -DCMAKE_BUILD_TYPE=None &&
+            cmake --build build/demo --target glbpd glbpctl
+    ) 9>build/demo/lock >/dev/null
 }
 
 # In a network namespace, so that the tutorial's ports are free.

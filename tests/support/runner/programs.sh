@@ -11,7 +11,7 @@ build() (
     local preset=$1 log=$logs/build-$1.log
     shift
     exec 9>"$log.lock" && flock 9
-    cmake --preset "$preset" -DGLBP_TESTS=ON -DGLBP_WERROR=ON >"$log" 2>&1 &&
+    configure_cmake --preset "$preset" -DGLBP_TESTS=ON -DGLBP_WERROR=ON >"$log" 2>&1 &&
         cmake --build --preset "$preset" ${1:+--target "$@"} -- -k 0 >>"$log" 2>&1 && return
     grep -E -B 2 -A 12 'error:|FAILED|Error' "$log" | head -80
     echo "not ok - build $preset: see $log"
