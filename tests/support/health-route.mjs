@@ -45,11 +45,11 @@ function ready() {
 `;
 
 /** Starts `node script`, which listens on $PORT, and waits until it has logged `started`. */
-export async function startGateway(t, script, { origin = 'http://127.0.0.1', env = {}, started = /listening/i } = {}) {
+export async function startGateway(t, script, { origin = 'http://127.0.0.1', env = {}, started = /listening/i, runtime = process.execPath } = {}) {
   const port = nextPort++;
   const unready = join(SITE_DIR, `${port}.unready`);
-  const server = new Process([process.execPath, script],
-    { log: join(SITE_DIR, `${port}.log`), env: { PORT: port, UNREADY_FILE: unready, ...env } });
+  const wholeEnv = { PORT: port, UNREADY_FILE: unready, ...env };
+  const server = new Process([runtime, script], { log: join(SITE_DIR, `${port}.log`), env: wholeEnv });
   const kill = () => {
     server.kill('SIGKILL');
     return server.exited;
@@ -63,6 +63,8 @@ export async function startGateway(t, script, { origin = 'http://127.0.0.1', env
   return {
     url: `${origin}:${port}`,
     process: server,
+    script,
+    env: wholeEnv,
     kill,
     log: () => server.text(),
     setReady: (ready) => setFlag(unready, !ready),

@@ -1,4 +1,5 @@
 // The arguments of glbpGateway(), and their checks.
+import { Server as HttpServer } from 'node:http'
 import { Server } from 'node:net'
 import { inspect } from 'node:util'
 
@@ -34,7 +35,8 @@ function checkOrigin(site: unknown): string {
 
 export function checkOptions(server: unknown, options: GatewayOptions): Settings {
   const isPort = typeof server === 'number' && Number.isInteger(server) && server > 0 && server < 65536
-  if (!isPort && !(server instanceof Server)) {
+  // In Bun, the server of node:http is no server of node:net.
+  if (!isPort && !(server instanceof Server || server instanceof HttpServer)) {
     reject("the first argument must be Node's server (from app.listen(), Fastify's app.server or Nest's app.getHttpServer()) or its port", server)
   }
   const { site, ready = () => true, exitOnSigterm = false, healthPath = '/health', ...others } = { ...options }

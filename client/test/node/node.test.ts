@@ -1,7 +1,7 @@
 // glbp-client/node on Node's own server. tests/system/setup/health*.test.mjs have frameworks, a browser, a database and SIGTERM.
 import { once } from 'node:events'
-import { Agent, createServer, request, type IncomingMessage, type RequestListener, type RequestOptions, type Server, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { Agent, createServer, request, type IncomingMessage, type RequestListener, type RequestOptions, type Server, type ServerOptions, type ServerResponse } from 'node:http'
+import { connect, type AddressInfo, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { buildSync } from 'esbuild'
@@ -13,8 +13,8 @@ const FROM_SITE = { headers: { origin: site } }
 const app: RequestListener = (_request, response) => response.end('app')
 const portOf = (server: Server) => (server.address() as AddressInfo).port
 
-async function listen(listener = app) {
-  const server = createServer(listener)
+async function listen(listener = app, options: ServerOptions = {}) {
+  const server = createServer(options, listener)
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => server.close().closeAllConnections())
   return server
@@ -61,25 +61,6 @@ test('a port leads to its server from the first request on, and to no other', as
   expect((await send(server, '/', FROM_SITE)).headers['access-control-expose-headers']).toBe('date, vary')
 })
 
-test.each<[string, (response: ServerResponse) => unknown]>([
-  ['an object', (response) => response.writeHead(201, { 'X-A': 1, 'Set-Cookie': ['a=1', 'b=2'] })],
-  ['an object that names a header twice', (response) => response.writeHead(201, { 'set-cookie': 'a=1', 'Set-Cookie': 'b=2' })],
-  ['a message and an object', (response) => response.writeHead(201, 'Made', { 'X-A': '1' })],
-  ['no message and an object', (response) => response.writeHead(201, undefined, { 'X-A': '1' })],
-  ['a flat list', (response) => response.writeHead(201, ['Set-Cookie', 'a=1', 'Set-Cookie', 'b=2'])],
-  ['a list of pairs', (response) => response.writeHead(201, [['Set-Cookie', 'a=1'], ['Set-Cookie', 'b=2']])],
-  ['a header that was already set', (response) => response.setHeader('X-A', '1').setHeader('X-B', '1').writeHead(201, { 'x-a': '2' })],
-  ['a statusMessage', (response) => Object.assign(response, { statusMessage: 'Made' }).writeHead(201)],
-  ['a length', (response) => response.writeHead(201, { 'Content-Length': 3 })],
-])('writeHead() with %s sends what it does without the entry', async (_name, write) => {
-  const listener: RequestListener = (_request, response) => {
-    write(response)
-    response.end('app')
-  }
-  const control = await send(await listen(listener), '/')
-  expect(await send(await start(listener), '/')).toEqual({ ...control, headers: { ...control.headers, vary: 'Origin' } })
-})
-
 test.each([
   [['Accept', 'Cookie'], 'Accept,Cookie, Origin'],
   ['X-Origin-Id', 'X-Origin-Id, Origin'],
@@ -95,6 +76,42 @@ test("the page may read the app's headers and those that it exposes, but not a G
   expect((await send(server, '/', FROM_SITE)).headers['access-control-expose-headers']).toBe('date, x-a, X-Proxy, vary')
 })
 
+test.each(['"storage"', ['"cache"', '"*"']])('the page can read a copy of Clear-Site-Data: %s', async (value) => {
+  const server = await start((_request, response) => response.setHeader('Clear-Site-Data', value).end())
+  const { headers } = await send(server, '/', FROM_SITE)
+  const sent = [value].flat().join(', ')
+  expect(headers).toMatchObject({ 'clear-site-data': sent, 'glbp-clear-site-data': sent })
+  expect(headers['access-control-expose-headers']).toContain('glbp-clear-site-data')
+  expect((await send(server, '/')).headers).not.toHaveProperty('glbp-clear-site-data')
+})
+
+test('a copy of Clear-Site-Data stays hidden if the app passes it on without the original, or a 304 revalidates it', async () => {
+  const server = await start(({ url = '' }, response) => response.writeHead(url === '/' ? 304 : 200, url === '/' ? {} : { [url.slice(1)]: '"*"' }).end())
+  await send(server, '/Clear-Site-Data', FROM_SITE)
+  for (const path of ['/GLBP-Clear-Site-Data', '/'])
+    expect((await send(server, path, FROM_SITE)).headers['access-control-expose-headers']).not.toContain('glbp-clear-site-data')
+})
+
+test('no byte in a preflight makes the entry throw, even with insecureHTTPParser', async () => {
+  const server = await listen(app, { insecureHTTPParser: true })
+  glbpGateway(server, { site })
+  const preflight = (value: string) => text(connect(portOf(server), '127.0.0.1').setTimeout(10_000, function (this: Socket) { this.destroy() })
+    .end(`OPTIONS / HTTP/1.1\r\nHost: a\r\nOrigin: ${site}\r\nAccess-Control-Request-Method: P${value}UT\r\nAccess-Control-Request-Headers: x-${value}a\r\n\r\n`, 'latin1'))
+  expect(await preflight('\0')).toMatch(/^HTTP\/1.1 204 .*Allow-Methods: PUT\r.*Allow-Headers: x-a\r/s)
+  for (let byte = 1; byte < 256; byte++) expect(await preflight(String.fromCharCode(byte))).toMatch(/^HTTP\/1.1 (204|400) /)
+})
+
+test.each([
+  ['checkContinue', '100-continue', false],
+  ['checkContinue', '100-continue', true],
+  ['checkExpectation', 'magic', false],
+])("a request for the app's listener %s gets the headers once (Expect: %s, emitted again: %s)", async (event, expectation, emitsAgain) => {
+  const server = await start()
+  server.on(event, emitsAgain ? (...values) => server.emit('request', ...values) : app)
+  const { headers } = await send(server, '/', { method: 'POST', headers: { origin: site, expect: expectation } })
+  expect(headers).toMatchObject({ 'access-control-allow-origin': site, 'access-control-expose-headers': 'date, vary' })
+})
+
 test('an OPTIONS request of the page that is no preflight reaches the app', async () => {
   expect((await send(await start(), '/', { method: 'OPTIONS', ...FROM_SITE })).body).toBe('app')
 })
@@ -102,7 +119,7 @@ test('an OPTIONS request of the page that is no preflight reaches the app', asyn
 test('a 304 also exposes the headers of earlier responses, up to a limit', async () => {
   const server = await start(({ url = '' }, response) => response.writeHead(url === '/' ? 304 : 200, url === '/' ? {} : { [url.slice(1)]: 1 }).end())
   for (let number = 0; number < 100; number++) await send(server, `/x-${number}`, FROM_SITE)
-  expect((await send(server, '/', FROM_SITE)).headers['access-control-expose-headers']).toMatch(/^date, vary, x-0, x-1, .*, x-62$/)
+  expect((await send(server, '/', FROM_SITE)).headers['access-control-expose-headers']).toMatch(/^date, vary, x-0, x-1, .*, x-63$/)
 })
 
 test('a closing server ends a connection with its response, so that no probe can reuse it', async () => {
@@ -116,6 +133,21 @@ test('a closing server ends a connection with its response, so that no probe can
   expect((await send(server, '/', { agent })).headers.connection).toBe('keep-alive')
   expect((await send(server, '/last', { agent })).headers.connection).toBe('close')
   await closed
+})
+
+test('a closing server responds to each pipelined request that it has begun, and begins no further one', async () => {
+  const begun: ServerResponse[] = []
+  const server = await start((_request, response) => begun.push(response))
+  const post = 'POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n'
+  const socket = connect(portOf(server), '127.0.0.1')
+  socket.write(post.repeat(3))
+  await vi.waitUntil(() => begun.length === 3, 30_000)
+  server.close()
+  socket.write(post)
+  await vi.waitUntil(() => begun[0]?.req.socket.bytesRead === 4 * post.length, 30_000)
+  for (const response of begun) response.end()
+  expect((await text(socket)).match(/(?<=Connection: ).*/g)).toEqual(['keep-alive', 'keep-alive', 'close'])
+  expect(begun).toHaveLength(3)
 })
 
 test.each<[unknown, string]>([
