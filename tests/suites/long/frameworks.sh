@@ -1,4 +1,4 @@
-# The client in a Nuxt app and in workerd, and the health routes of Nuxt and Next.
+# The client in a Nuxt app and in workerd, and the health routes of Nuxt, Next and Bun.
 root=yes
 jobs=(tests/system/frameworks/*.test.mjs)
 builds=(release)
