@@ -65,16 +65,21 @@ const dir = mkdtempSync(join(tmpdir(), 'glbp-bench-'));
 try {
   installNodeEntry(dir, resolve('tests/system/setup/node_modules'));
   copyFileSync('tests/bench/node/bff.mjs', join(dir, 'bff.mjs'));
-  console.log('| connections | BFF | CPU time of a request | ratio | range of the runs |\n| --- | --- | ---: | ---: | ---: |');
+  const [, ...compared] = Object.values(VARIANTS);
+  const times = [];
+  console.log(`| connections | ${compared.join(' | ')} |\n| --- |${' ---: |'.repeat(compared.length)}`);
   for (const [connections, keepAlive] of Object.entries(CONNECTIONS)) {
     const runs = [];
     while (runs.length < options.runs) runs.push(await measure(join(dir, 'bff.mjs'), keepAlive));
-    for (const [index, name] of Object.values(VARIANTS).entries()) {
-      const ratios = runs.map((run) => run[index] / run[0]);
-      const [middle, least, most] = [median(ratios), Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(3));
-      console.log(`| ${connections} | ${name} | ${median(runs.map((run) => run[index])).toFixed(0)} µs | ${middle} | ${least} to ${most} |`);
-    }
+    const cells = compared.map((_, index) => {
+      const ratios = runs.map((run) => run[index + 1] / run[0]);
+      const [middle, least, most] = [median(ratios), Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(2));
+      return `${middle} (${least} to ${most})`;
+    });
+    console.log(`| ${connections} | ${cells.join(' | ')} |`);
+    times.push(`${connections}: ${Object.values(VARIANTS).map((name, index) => `${median(runs.map((run) => run[index])).toFixed(0)} µs ${name}`).join(', ')}`);
   }
+  console.log(`\n${times.join('\n')}`);
 } finally {
   rmSync(dir, { recursive: true });
 }
