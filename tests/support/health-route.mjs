@@ -166,7 +166,7 @@ export async function assertFollowsHealth(t, gateway, { checks, probe } = {}) {
   await bothFind('out');
   gateway.setThrowing(true);
   gateway.setReady(true);
-  await until('the error is logged', () => gateway.log().includes('Error: no database'));
+  await until('the error is logged', () => /error: no database/i.test(gateway.log()));
   assert.equal((await fetch(url)).status, 503);
   gateway.setThrowing(false);
   await bothFind('in');
