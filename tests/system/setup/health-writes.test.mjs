@@ -23,7 +23,14 @@ const ABANDONED_MS = 30_000;
 /** Well below that limit. */
 const SOON_MS = 15_000;
 const RECORDS = APPS.Express("app.post('/order', (request, response) => takeOrder().then(() => response.end(console.log('recorded'))))");
+const REPORTS = APPS.Express("app.post('/report', (request, response) => response.end(Buffer.alloc(30e6)))");
+const TWO_WORKERS = `import cluster from 'node:cluster'
+  if (cluster.isPrimary) await new Promise(() => [1, 2].forEach(() => console.log('worker', String(cluster.fork().process.pid))))`;
 
+const withHttp2 = (handler) => `import { createServer } from 'node:http2'
+  import { glbpGateway } from 'glbp-client/node'
+  const server = createServer((request, response) => ${handler}).listen(3000, '127.0.0.1')
+  glbpGateway(server, { site, exitOnSigterm: true })`;
 const count = (gateway, line) => gateway.log().split('\n').filter((each) => each === line).length;
 const exitOf = (gateway, limitMs = SOON_MS) => until('the BFF exits', () => gateway.process.exit, limitMs);
 const socketTo = ({ url }) => connect(new URL(url).port, '127.0.0.1');
@@ -53,14 +60,19 @@ function isRunning(pid) {
   }
 }
 
-/** Starts a primary with two workers, and 20 POSTs. */
-async function startCluster(t) {
-  const gateway = await start(t, RECORDS, { preload: `import cluster from 'node:cluster'
-    if (cluster.isPrimary) await new Promise(() => [1, 2].forEach(() => console.log('worker', String(cluster.fork().process.pid))))` });
+/** Waits for the workers of TWO_WORKERS, and ends them after the test. */
+async function findWorkers(t, gateway) {
   await until('both workers listen', () => count(gateway, 'listening') === 2);
   const workers = gateway.log().match(/(?<=^worker )\d+/gm).map(Number);
   const signalWorkers = (name) => workers.filter(isRunning).forEach((pid) => process.kill(pid, name));
   t.after(() => signalWorkers('SIGKILL'));
+  return { workers, signalWorkers };
+}
+
+/** Starts a primary with two workers, and 20 POSTs. */
+async function startCluster(t) {
+  const gateway = await start(t, RECORDS, { preload: TWO_WORKERS });
+  const { workers, signalWorkers } = await findWorkers(t, gateway);
   const orders = Array.from({ length: 20 }, () => post(gateway));
   await gateway.running(20);
   return { gateway, workers, signalWorkers, orders };
@@ -81,10 +93,7 @@ describe('a write whose caller has left', SIDE_BY_SIDE, () => {
   }
 
   test('finishes over HTTP/2', async (t) => {
-    const gateway = await start(t, `import { createServer } from 'node:http2'
-      import { glbpGateway } from 'glbp-client/node'
-      const server = createServer((request, response) => takeOrder().then(() => response.end(console.log('recorded')))).listen(3000, '127.0.0.1')
-      glbpGateway(server, { site, exitOnSigterm: true })`);
+    const gateway = await start(t, withHttp2("takeOrder().then(() => response.end(console.log('recorded')))"));
     const session = connectHttp2(gateway.url);
     session.request({ ':method': 'POST', ':path': '/order' }).end();
     await gateway.running(1);
@@ -146,11 +155,42 @@ describe('the exit waits for', SIDE_BY_SIDE, () => {
   });
 
   test('a large response to a POST, which the app has ended before the signal', async (t) => {
-    const gateway = await start(t, APPS.Express("app.post('/report', (request, response) => response.end(Buffer.alloc(30e6)))"));
+    const gateway = await start(t, REPORTS);
     const [response] = await once(request(`${gateway.url}/report`, { method: 'POST' }).end(), 'response');
     const body = gateway.finish().then(() => buffer(response));
     gateway.process.kill('SIGTERM');
     assert.deepEqual([(await body).length, (await exitOf(gateway)).code], [30e6, 0]);
+  });
+
+  for (const [name, preload] of [['alone', undefined], ['in a cluster whose primary ends', TWO_WORKERS]]) {
+    test(`a large response that its caller is slow to read, while the port is closed: ${name}`, async (t) => {
+      const gateway = await start(t, REPORTS, { preload });
+      if (preload) await findWorkers(t, gateway);
+      const [response] = await once(request(`${gateway.url}/report`, { method: 'POST' }).end(), 'response');
+      await gateway.stop();
+      await gateway.finish();
+      assert.equal((await buffer(response)).length, 30e6);
+    });
+  }
+});
+
+describe('the exit does not wait for', SIDE_BY_SIDE, () => {
+  test('a HEAD over HTTP/2 whose response the app never ends', async (t) => {
+    const gateway = await start(t, withHttp2("response.writeHead(200, { 'Content-Type': 'text/event-stream' })"));
+    const session = connectHttp2(gateway.url);
+    await once(session.request({ ':method': 'HEAD', ':path': '/events' }), 'response');
+    session.destroy();
+    await gateway.stop();
+    assert.equal((await exitOf(gateway)).code, 0);
+  });
+
+  test('a WebSocket that a route has accepted', async (t) => {
+    const gateway = await start(t, APPS.Express("app.get('/live', ({ socket }) => socket.write('HTTP/1.1 101 Switching Protocols\\r\\n\\r\\n'))"));
+    const socket = socketTo(gateway).on('error', () => undefined);
+    socket.write('GET /live HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n');
+    await once(socket, 'data');
+    await gateway.stop();
+    assert.equal((await exitOf(gateway)).code, 0);
   });
 });
 
