@@ -1,5 +1,6 @@
 // The dependency rule: nothing below includes anything above, and no file includes itself by way
 // of others. Floors from below: proto/, agent/, tests/; within proto/: wire/ below group/.
+// The same holds for the imports of client/src.
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { files, finish, isC, read, ROOT } from './files.mjs';
@@ -48,6 +49,43 @@ function agentViolation(folder, target) {
     return `agent/${folder} may use only ${[...allowed].join(', ')}`;
 }
 
+// What each part of client/src may import, besides itself and `base`. docs/internals/client-internals.md has this order.
+// A part under `types` is at or above its own layer, so it may import only types from there.
+const CLIENT_MAY_IMPORT = {
+  base: { code: [] },
+  rules: { code: [] },
+  pool: { code: [], types: ['core', 'diagnostics'] },
+  gateways: { code: ['pool'], types: ['core', 'choice'] },
+  core: { code: [], types: ['gateways', 'pool'] },
+  choice: { code: ['gateways', 'pool', 'rules'], types: ['core'] },
+  start: { code: ['choice', 'gateways', 'rules'], types: ['core', 'request'] },
+  diagnostics: { code: ['gateways', 'rules'], types: ['core', 'request'] },
+  request: { code: ['diagnostics', 'start', 'choice', 'gateways', 'pool', 'rules'], types: ['core'] },
+  live: { code: ['request', 'choice', 'gateways', 'pool'], types: ['core'] },
+  disabled: { code: ['rules'] },
+  client: { code: ['disabled', 'live', 'request', 'diagnostics', 'start', 'choice', 'gateways', 'pool', 'rules'] },
+  axios: { code: ['request', 'rules'], types: ['client'] },
+  vue: { code: ['client', 'rules'] },
+  vite: { code: [], types: ['client'] },
+  lazy: { code: ['axios', 'vue', 'client', 'disabled', 'start', 'rules'], types: ['request'] },
+  node: { code: [] },
+};
+// The files at the top of client/src that are not part of `base`.
+const CLIENT_TOP = { index: 'client', client: 'client', core: 'core', diagnostics: 'diagnostics', 'blocked-requests': 'diagnostics' };
+
+function clientPart(path) {
+  const [, name, isFolder] = /^client\/src\/([^/.]+)(\/)?/.exec(path) ?? [];
+  return isFolder ? name : CLIENT_TOP[name] ?? 'base';
+}
+
+// Why a file in this part of client/src may not import `target`; undefined if it may.
+function clientViolation(part, target, isType) {
+  const { code = [], types = [] } = CLIENT_MAY_IMPORT[part] ?? {};
+  const allowed = [part, ...code, ...part === 'node' ? [] : ['base']];
+  if (allowed.includes(clientPart(target)) || (isType && types.includes(clientPart(target)))) return undefined;
+  return `${part} may use only ${allowed.join(', ')}${types.length ? `, and the types of ${types.join(', ')}` : ''}`;
+}
+
 const isTest = (path) => path.startsWith('tests/');
 
 const findings = [];
@@ -80,13 +118,29 @@ for (const path of files(isC)) {
   graph.set(path, edges);
 }
 
+for (const path of files((name) => name.endsWith('.ts'), 'client/src')) {
+  const edges = [];
+  const part = clientPart(path);
+  const source = read(path);
+  if (!CLIENT_MAY_IMPORT[part])
+    findings.push({ path, line: 1, text: 'not in a known folder of client/src: move it, or extend CLIENT_MAY_IMPORT' });
+  for (const { 1: isType, 2: name, index } of source.matchAll(/(?:^(?:import|export) (type )?[^'=]*?|import\()'(\.[^']+)\.js'/gm)) {
+    const line = source.slice(0, index).split('\n').length;
+    const target = join(dirname(path), `${name}.ts`);
+    const violation = clientViolation(part, target, Boolean(isType));
+    if (violation) findings.push({ path, line, text: `"${name}.js" must not be imported here: ${violation}` });
+    edges.push({ target, line });
+  }
+  graph.set(path, edges);
+}
+
 const done = new Set();
 function visit(path, trail) {
   if (done.has(path)) return;
   const at = trail.indexOf(path);
   if (at >= 0) {
     const circle = [...trail.slice(at), path];
-    findings.push({ path, line: 1, text: `a circle of includes: ${circle.join(' -> ')}` });
+    findings.push({ path, line: 1, text: `a cycle of includes or imports: ${circle.join(' -> ')}` });
     return;
   }
   for (const { target } of graph.get(path) ?? []) visit(target, [...trail, path]);

@@ -1,12 +1,16 @@
 import type { AxiosRequestConfig, AxiosResponse, InternalAxiosRequestConfig } from 'axios'
 import type { Glbp, GlbpOptions } from '../index.js'
-import type { Handover } from '../request/handover.js'
+import type { Handover } from '../rules/handover.js'
 import { bareUrl, isAllOutsideApi } from '../url.js'
 import { Bypass } from './bypass.js'
 import { Call } from './call.js'
 import { knownGateways } from './gateways.js'
-import type { GlbpAdapterOptions } from './index.js'
 import { isKeyed } from './key.js'
+
+export interface GlbpAdapterOptions {
+  /** The adapter that sends each attempt, such as `'fetch'`. Default: axios's own choice. */
+  adapter?: AxiosRequestConfig['adapter']
+}
 
 /** axios passes only `config`. The second argument is for `glbp-client/lazy/axios`. */
 export type AdapterWithHandover = (config: InternalAxiosRequestConfig, handover?: Handover<AxiosResponse>) => Promise<AxiosResponse>

@@ -1,8 +1,8 @@
 // Keeps the key of the option `idempotencyKey` when an interceptor sends a request again, as in `http(error.config)`.
 import type { AxiosRequestConfig } from 'axios'
 import type { GlbpOptions } from '../index.js'
-import { isSameBody } from '../request/body.js'
-import { IDEMPOTENCY_KEY, needsKey } from '../request/key.js'
+import { isSameBody } from '../rules/body.js'
+import { IDEMPOTENCY_KEY, takesKey } from '../rules/key.js'
 import { plainHeaders, toHeaders, type HeaderValues } from './request.js'
 import type { Target } from './target.js'
 
@@ -15,8 +15,8 @@ type Config = AxiosRequestConfig & { glbpKey?: () => unknown }
 const hasOwnKey = (config: AxiosRequestConfig): boolean => toHeaders(plainHeaders(config)).has(IDEMPOTENCY_KEY)
 
 /** Whether the request has a key of the app's, or gets one from the client. */
-export const isKeyed = (config: AxiosRequestConfig, { idempotencyKey = false }: GlbpOptions = {}): boolean =>
-  hasOwnKey(config) || (idempotencyKey && needsKey(config.method?.toUpperCase() ?? 'GET', config.glbp))
+export const isKeyed = (config: AxiosRequestConfig, options: GlbpOptions = {}): boolean =>
+  hasOwnKey(config) || takesKey(options, config.method, config.glbp)
 
 /**
  * The key that the client has added to a request. It stays out of the config's headers, where it would also reach a

@@ -1,5 +1,5 @@
 import axios, { type AxiosRequestConfig } from 'axios'
-import { copyBody } from '../request/body.js'
+import { copyBody } from '../rules/body.js'
 import { baseOf, normalizeOrigin, resolvePath } from '../url.js'
 import { bare } from './transport.js'
 

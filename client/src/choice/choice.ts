@@ -1,7 +1,7 @@
 import type { Core } from '../core.js'
 import { isUnloading } from '../env.js'
 import type { Member } from '../gateways/member.js'
-import type { Kind } from '../request/policy.js'
+import type { Kind } from '../rules/kind.js'
 import { choose, type Decision, type Facts } from './choose.js'
 import { Holders } from './holders.js'
 import { Outliers } from './outliers.js'
@@ -79,6 +79,22 @@ export class Choice {
     const { gateway } = choose(provisional ? { provisional } : { proven, ranked: this.ranker.pick(tried) })
     if (session !== undefined) this.sessions.setProvisional(gateway)
     return gateway
+  }
+
+  /** The gateway for the copy of a request that is stuck. There is none unless another gateway is usable. */
+  forCopy(tried: ReadonlySet<Member>): Member | undefined {
+    return choose({ proven: this.ranking.alternative(tried) }).gateway
+  }
+
+  /** The gateways that a request has not tried, the best first. */
+  untried(tried: ReadonlySet<Member>): Member[] {
+    return this.ranking.ranked().filter((member) => !tried.has(member))
+  }
+
+  /** Whether the client may use the gateway, and the pool gives it traffic. */
+  isInRotation(member: Member): boolean {
+    const { ranking } = this
+    return ranking.hasWeight(member) && ranking.ranked().includes(member)
   }
 
   /** The gateway for a request that leaves now. Its session moves there, and ignores `tried`. */

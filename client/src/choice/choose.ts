@@ -1,5 +1,5 @@
 // Which gateway a request, a connection or the app gets, as a pure function. choice.ts gathers the facts, and records the decision.
-import { staysAtGateway, type Kind } from '../request/policy.js'
+import { staysAtGateway, type Kind } from '../rules/kind.js'
 
 /** What outlier detection says about a gateway that is suspected of failing the request's route. */
 export interface Suspicion<Gateway> {
@@ -20,7 +20,7 @@ export interface Facts<Gateway> {
   origin?: Gateway | undefined
   /** Where a new visitor's requests go until the session begins. Any of them may log in. */
   provisional?: Gateway | undefined
-  /** For a retry: a gateway that is known to work, or is due for a try. */
+  /** For a retry or a copy: a gateway that is known to work, or is due for a try. */
   proven?: Gateway | undefined
   /** For a first attempt: a gateway whose probe has passed late, and whose queue fits the attempt's time limit. */
   readmitted?: Gateway | undefined

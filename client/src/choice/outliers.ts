@@ -1,8 +1,8 @@
 import type { Core } from '../core.js'
 import type { Member } from '../gateways/member.js'
 import { EJECTION_MAX_MS } from '../gateways/registry.js'
-import type { Choice } from './choice.js'
 import type { Suspicion } from './choose.js'
+import type { Ranking } from './ranking.js'
 import { ANY_ROUTE, CONTROL_SUCCESSES, MANY_ROUTES, patternsOf, ROUTES_MAX, Trial, type Result } from './trial.js'
 
 /** A gateway is suspected after this many failures in a row, overall or of one route, or when half of `WINDOW` requests have failed. */
@@ -18,6 +18,12 @@ const CONTROLS_MAX = 4
 const IGNORE_MS = 60_000
 /** A request without a response counts as failed after this time, unless its route is known to take long. */
 const OVERDUE_MS = 10_000
+
+/** What outlier detection needs of the page's choice. */
+interface PageChoice {
+  readonly ranking: Ranking
+  moveTo(member: Member): void
+}
 
 interface History {
   results: Result[]
@@ -39,7 +45,7 @@ interface History {
  */
 export class Outliers {
   readonly #core: Core
-  readonly #choice: Choice
+  readonly #choice: PageChoice
   readonly #histories = new WeakMap<Member, History>()
   readonly #trials = new Map<Member, Trial>()
   /** Routes that fail everywhere, until when they are ignored, and each gateway's successes in a row since. */
@@ -47,7 +53,7 @@ export class Outliers {
   /** By route and pattern: the longest response time of requests that were overdue and then succeeded, and some of their routes. */
   readonly #slowest = new Map<string, { ms: number; routes: Set<string> }>()
 
-  constructor(core: Core, choice: Choice) {
+  constructor(core: Core, choice: PageChoice) {
     this.#core = core
     this.#choice = choice
   }

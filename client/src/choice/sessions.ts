@@ -1,7 +1,7 @@
 import type { Core } from '../core.js'
 import { isHidden } from '../env.js'
 import type { Member } from '../gateways/member.js'
-import { isSafe } from '../request/policy.js'
+import { isSafe } from '../rules/kind.js'
 import { BROWSER_SESSION, type Holders } from './holders.js'
 import { methodName } from './methods.js'
 import type { Ranker } from './ranker.js'

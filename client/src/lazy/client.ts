@@ -1,7 +1,7 @@
 import type { Client } from '../client.js'
-import { plainFetch } from '../disabled/fetch.js'
 import { plainClient } from '../disabled/plain.js'
 import { currentPage } from '../env.js'
+import { plainFetch } from '../rules/global-fetch.js'
 import { allowsOrigin, isTabWarm, type StartEnv } from '../start/conditions.js'
 import type { Glbp, GlbpOptions } from '../types.js'
 import { createDispatch, type Dispatch } from './dispatch.js'

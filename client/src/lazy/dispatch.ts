@@ -1,8 +1,8 @@
 // Where a request goes before the client has arrived. Nothing is retried here: the client adopts a read as its first attempt,
 // and every other request is sent exactly once, either through the client or without it.
 import { abortReason } from '../env.js'
-import { UPLOAD_BYTES } from '../request/body.js'
-import type { Handover } from '../request/handover.js'
+import { UPLOAD_BYTES } from '../rules/body.js'
+import type { Handover } from '../rules/handover.js'
 import { isFreeRead } from '../start/conditions.js'
 import { TIMEOUT_MIN_MS } from '../start/timeout.js'
 import { TIMER_MAX_MS } from '../time.js'

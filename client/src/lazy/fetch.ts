@@ -1,8 +1,9 @@
 import { GlbpError, toNative } from '../error.js'
-import { copyBody } from '../request/body.js'
+import { copyBody } from '../rules/body.js'
 import type { AdapterOptions } from '../request/capture.js'
-import { copyHeaders, copyInit, isRequest, targetOf } from '../request/init.js'
-import { isSafe } from '../request/policy.js'
+import { copyHeaders, copyInit, isRequest, targetOf } from '../rules/init.js'
+import { isSafe, isWrite } from '../rules/kind.js'
+import { isOutcomeUnknown } from '../rules/outcome.js'
 import type { Attempt, Glbp, GlbpInit, GlbpOptions, Target } from '../types.js'
 import { bareUrl } from '../url.js'
 import type { Dispatch } from './dispatch.js'
@@ -57,7 +58,7 @@ export async function fetchEarly(given: Target, givenInit: GlbpInit | undefined,
     if (!alone || signal?.aborted) throw cause
     // Without `outcomeUnknown`, an app would take a failed write for one that it may send again.
     const attempt = { error: 'network error', ...alone, ms: performance.now() - calledAt }
-    const error = new GlbpError('no gateway answered', [attempt], { cause, outcomeUnknown: !(glbp?.read ?? isSafeMethod) })
+    const error = new GlbpError('no gateway answered', [attempt], { cause, outcomeUnknown: isOutcomeUnknown(isWrite(method, glbp), [{}]) })
     throw options.nativeErrors ? toNative(error, cause) : error
   } finally {
     clearTimeout(timer)

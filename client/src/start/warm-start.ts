@@ -2,9 +2,10 @@ import type { Choice } from '../choice/choice.js'
 import type { Core } from '../core.js'
 import { pageOrigin } from '../env.js'
 import type { Member } from '../gateways/member.js'
-import { isUpload, type Captured } from '../request/capture.js'
+import type { Captured } from '../request/capture.js'
 import type { Credentials } from '../request/credentials.js'
-import { isSafe } from '../request/policy.js'
+import { isUpload } from '../rules/body.js'
+import { isSafe } from '../rules/kind.js'
 import { Timer } from '../time.js'
 import { noteWrite, revalidation } from './cache.js'
 import { allowsOrigin, isFreeRead, isTabWarm, noteTabWarm } from './conditions.js'
@@ -58,7 +59,7 @@ export class WarmStart {
   originFor(request: Captured, timeoutMs: number): Member | undefined {
     const { env, registry } = this.#core
     // A hung origin would hold an upload, which is never copied, and would leave a read with a short timeout no time for its copy.
-    if (!isFreeRead(request.init.method, request.glbp) || isUpload(request) || timeoutMs < TIMEOUT_MIN_MS) return undefined
+    if (!isFreeRead(request.init.method, request.glbp) || isUpload(request.sized) || timeoutMs < TIMEOUT_MIN_MS) return undefined
     const origin = registry.list.find((member) => this.isStandIn(member))
     return origin?.passesProbes && !origin.suspected && origin.successRate === 1 && origin.pausedUntil <= env.now() ? origin : undefined
   }

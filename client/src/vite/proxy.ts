@@ -1,9 +1,8 @@
 // The dev server's proxy to the first agent, through which a page gets the pool and its events without CORS.
+/// <reference lib="es2025.regexp" />
 import type { ProxyOptions } from 'vite'
 
 const POOL_PATH = /\/pool(?:\/([^/]*))?\/*$/
-
-const escapeRegExp = (text: string): string => text.replace(/[^\w-]/g, '\\$&')
 
 /**
  * The entry for `server.proxy`. Apps have routes such as /events/42, so it takes only the events of known groups.
@@ -14,5 +13,5 @@ export function agentProxy(agents: readonly string[], groups: readonly string[])
   const target = agents[0]?.replace(POOL_PATH, '')
   if (!target || target.startsWith('/')) return undefined
   const names = [...groups, ...agents.map((agent) => POOL_PATH.exec(agent)?.[1] ?? ''), 'default'].filter(Boolean)
-  return { [`^/(pool(/|\\?|$)|events/(${names.map(escapeRegExp).join('|')})(\\?|$))`]: { target, changeOrigin: true } }
+  return { [`^/(pool(/|\\?|$)|events/(${names.map((name) => RegExp.escape(name)).join('|')})(\\?|$))`]: { target, changeOrigin: true } }
 }

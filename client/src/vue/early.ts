@@ -1,5 +1,6 @@
 import { computed, effectScope, shallowRef } from 'vue'
 import type { Gateway } from '../index.js'
+import { lateFetch } from '../rules/global-fetch.js'
 import { orNoGateway } from './no-gateway.js'
 import type { UseGlbp } from './types.js'
 
@@ -27,6 +28,10 @@ export function createEarly(): Early {
     clearTimeout(noPlugin)
     bound.value = plugin
   }
+  function boundFetch(): UseGlbp['fetch'] {
+    if (!bound.value) throw new Error(`useGLBP: fetch() was called ${TOO_EARLY}`)
+    return bound.value.fetch
+  }
   // The scope is detached, because the refs outlive the store or scope that happened to ask first.
   const use = effectScope(true).run((): UseGlbp => ({
     gatewayPool: computed(() => bound.value?.gatewayPool.value ?? []),
@@ -34,25 +39,7 @@ export function createEarly(): Early {
     aliveCount: computed(() => bound.value?.aliveCount.value ?? 0),
     status: computed(() => bound.value?.status.value ?? 'starting'),
     getGateway: orNoGateway(find, bound, warn),
-    fetch: lateFetch(() => bound.value?.fetch),
+    fetch: lateFetch(boundFetch),
   })) as UseGlbp
   return { use, bind }
-}
-
-function lateFetch(target: () => UseGlbp['fetch'] | undefined): UseGlbp['fetch'] {
-  const original = globalThis.fetch
-  let isSending = false
-  const fetch: UseGlbp['fetch'] = async (input, init) => {
-    const send = target()
-    if (!send) throw new Error(`useGLBP: fetch() was called ${TOO_EARLY}`)
-    // Break the loop if the client calls this function back. One that is created after `window.fetch = fetch` takes it for the browser's own.
-    if (isSending && globalThis.fetch === fetch) return original(input, init)
-    isSending = true
-    try {
-      return send(input, init)
-    } finally {
-      isSending = false
-    }
-  }
-  return fetch
 }

@@ -1,6 +1,6 @@
 // The size of a body decides whether it is an upload, and for how long it may delay probes.
 import { describe, expect, it } from 'vitest'
-import { sizeOf } from '../../src/request/body.js'
+import { sizeOf } from '../../src/rules/body.js'
 
 const sentBytes = async (body: unknown): Promise<number> => (await new Response(body as BodyInit).arrayBuffer()).byteLength
 

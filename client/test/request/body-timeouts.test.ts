@@ -4,8 +4,7 @@ import { Readable } from 'node:stream'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { glbpAdapter } from '../../src/axios/index.js'
 import { createGlbp, type GlbpInit } from '../../src/index.js'
-import { sizeOf } from '../../src/request/body.js'
-import { isUpload, type Captured } from '../../src/request/capture.js'
+import { isUpload, sized } from '../../src/rules/body.js'
 import { cluster, World } from '../world.js'
 
 afterEach(() => {
@@ -26,7 +25,7 @@ it.each<[string, boolean, BodyInit]>([
   ['an empty form', true, new FormData()],
   ['a stream', true, new ReadableStream()],
 ])('a request with %s is an upload: %s', (_, expected, body) => {
-  expect(isUpload({ init: { body }, bodyBytes: sizeOf(body) } as Captured)).toBe(expected)
+  expect(isUpload(sized(body))).toBe(expected)
 })
 
 describe.each(['timeout', 'tryTimeout'])('the option %s, at a handler that hangs,', (option) => {

@@ -51,6 +51,19 @@ export function sizeOf(body: unknown): number {
   return text.startsWith('[object ') ? Infinity : utf8Length(text)
 }
 
+/** A body with its size, which takes a while to count. */
+export interface SizedBody {
+  body: unknown
+  bytes: number
+  /** The body is a stream, which the axios adapter sends itself. */
+  isAxiosStream?: boolean | undefined
+}
+
+export const sized = (body: unknown, isAxiosStream?: boolean): SizedBody => ({ body, bytes: isAxiosStream ? Infinity : sizeOf(body ?? ''), isAxiosStream })
+
+/** The definition of an upload: its body is a form, is large after encoding, or is of unknown size. */
+export const isUpload = ({ body, bytes }: SizedBody): boolean => isForm(body) || bytes > UPLOAD_BYTES
+
 /** Unlike a TextEncoder, this makes no copy. */
 function utf8Length(text: string): number {
   let bytes = text.length

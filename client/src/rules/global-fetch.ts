@@ -1,6 +1,22 @@
+// Keeps a request from going round in a circle when the app has set `window.fetch = glbp.fetch`.
 import { sharedByCopies } from '../copies.js'
+import type { Glbp } from '../types.js'
 import { bareUrl } from '../url.js'
 import { targetOf } from './init.js'
+
+/** Notes that a call of `fetch` is being passed on. A call that arrives meanwhile is the same one, which has come back. */
+interface Sending {
+  isSending: boolean
+}
+
+function passOn(state: Sending, send: typeof fetch, input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
+  state.isSending = true
+  try {
+    return send(input, init)
+  } finally {
+    state.isSending = false
+  }
+}
 
 /** What all clients are sending. A client that is the global `fetch` also gets the requests of the others. */
 interface Outgoing {
@@ -71,13 +87,52 @@ export class GlobalFetch {
     return this.#outgoing.isSending || this.#handover.isSending
   }
 
-  #call(state: { isSending: boolean }, input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
-    const send = this.loops ? this.#original : globalThis.fetch
-    state.isSending = true
-    try {
-      return send(input, init)
-    } finally {
-      state.isSending = false
-    }
+  #call(state: Sending, input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
+    return passOn(state, this.loops ? this.#original : globalThis.fetch, input, init)
   }
+}
+
+export type PlainFetch = Glbp['fetch'] & {
+  /** Whether a call is one of this function's own, which the global `fetch` has passed back. */
+  isEcho(init: RequestInit | undefined): boolean
+}
+
+const isPlainObject = (value: unknown): boolean => Object.getPrototypeOf(value) === Object.prototype
+
+/**
+ * A `fetch` that hands each call to the global `fetch` of the moment, so that mocks and tracing that are installed later see it.
+ * If that leads back here (`window.fetch = glbp.fetch`), it uses the `fetch` that it found at first.
+ * @param own the option `env.fetch`.
+ */
+export function plainFetch(own: typeof fetch | undefined): PlainFetch {
+  const original = globalThis.fetch
+  /** Marks the options of a call, in case a wrapper awaits something before it passes the call back. `fetch` ignores symbols. */
+  const mark = Symbol('glbp')
+  const state = { isSending: false }
+  let loops = false
+
+  const isEcho: PlainFetch['isEcho'] = (init) => state.isSending || mark in Object(init)
+  const send: Glbp['fetch'] = (...call) => {
+    const [input, init] = call
+    loops ||= isEcho(init) || globalThis.fetch === send
+    const chosen = init?.glbp?.fetch ?? own
+    if (chosen) return chosen(...call)
+    if (loops || globalThis.fetch === original) return original(...call)
+    // A copy of any other object would lose its inherited properties.
+    return passOn(state, fetch, input, !init || isPlainObject(init) ? { ...init, [mark]: true } as RequestInit : init)
+  }
+  return Object.assign(send, { isEcho })
+}
+
+/**
+ * A `fetch` that stands for that of a client which does not exist yet. A client that is created after `window.fetch = fetch` takes this
+ * function for the browser's own, and calls it back.
+ * @param target returns the client's `fetch`, or throws.
+ */
+export function lateFetch(target: () => Glbp['fetch']): Glbp['fetch'] {
+  const original = globalThis.fetch
+  const state = { isSending: false }
+  const send: Glbp['fetch'] = async (input, init) =>
+    (state.isSending && globalThis.fetch === send ? original(input, init) : passOn(state, target(), input, init))
+  return send
 }
