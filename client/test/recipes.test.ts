@@ -109,7 +109,7 @@ describe('the recipes\'', () => {
     server.glbp.stop()
     vi.stubGlobal('window', window)
     new Function('window', server.script().replace(/<\/?script>/g, ''))(window)
-    expect(window).toMatchObject({ pool: { term: served.term } })
+    expect(window).toMatchObject({ snapshot: { pool: { term: served.term }, at: Date.now() } })
     const page = await load<{ glbp: Glbp }>('page.ts')
     const browser = new Window()
     vi.stubGlobal('window', browser)

@@ -43,6 +43,6 @@ export function adapterWithHandover(glbp: Glbp, { adapter }: GlbpAdapterOptions)
     if (warning) client.warnOnce?.(warning, 'baseURL')
     if (config.timeout && Number.isNaN(Number(config.timeout)))
       client.warnOnce?.("axios's timeout is not a number, so it sets no limit: give it in milliseconds, as in timeout: 5000", 'axios timeout')
-    return new Call(config, { adapter, fetch: config.glbp?.fetch ?? options?.env?.fetch }, handover).run(glbp, bypass, options?.apiPaths)
+    return new Call(config, { adapter, fetch: config.glbp?.fetch ?? options?.env?.fetch }, handover).run(glbp, bypass, options)
   }
 }

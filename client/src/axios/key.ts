@@ -2,60 +2,41 @@
 import type { AxiosRequestConfig } from 'axios'
 import type { GlbpOptions } from '../index.js'
 import { isSameBody } from '../rules/body.js'
-import { IDEMPOTENCY_KEY, takesKey } from '../rules/key.js'
-import { plainHeaders, toHeaders, type HeaderValues } from './request.js'
-import type { Target } from './target.js'
+import { IDEMPOTENCY_KEY, newKey, takesKey } from '../rules/key.js'
+import { plainHeaders, type HeaderValues } from './request.js'
+import { fullUrl } from './target.js'
+
+/** A key, with the request for which it was made. It is plain data, because the lazy entry's files each have their own copy of this module. */
+interface MadeKey {
+  value: string
+  /** The method, and the URL with its parameters. */
+  target: string
+  data: unknown
+}
 
 /**
- * `glbpKey` carries the `RequestKey` to a resend, since axios copies settings that it does not know. It is a function, because
+ * `glbpKey` carries the key to a resend, since axios copies settings that it does not know. It is a function, because
  * an object would not survive deep clones and Vue's proxies.
  */
-type Config = AxiosRequestConfig & { glbpKey?: () => unknown }
+type Config = AxiosRequestConfig & { glbpKey?: () => MadeKey }
 
-const hasOwnKey = (config: AxiosRequestConfig): boolean => toHeaders(plainHeaders(config)).has(IDEMPOTENCY_KEY)
+const hasOwnKey = (config: AxiosRequestConfig): boolean =>
+  Object.entries(plainHeaders(config)).some(([name, value]) => name.toLowerCase() === IDEMPOTENCY_KEY.toLowerCase() && (value ?? false) !== false)
 
 /** Whether the request has a key of the app's, or gets one from the client. */
 export const isKeyed = (config: AxiosRequestConfig, options: GlbpOptions = {}): boolean =>
   hasOwnKey(config) || takesKey(options, config.method, config.glbp)
 
 /**
- * The key that the client has added to a request. It stays out of the config's headers, where it would also reach a
- * resend with another URL or body. A BFF would take that for a repeat, and never apply it.
+ * The header with the key that the client adds to a request for the API, if any. It stays out of the config's headers, where it would also
+ * reach a resend with another URL or body. A BFF would take that for a repeat, and never apply it.
+ * @param data a copy of the body that the app cannot change.
  */
-export class RequestKey {
-  readonly #config: Config
-  readonly #destination: Target
-  readonly #data: unknown
-  /** The method and the URL with its parameters, as they were sent. */
-  #target: string | undefined
-  #value: string | undefined
-
-  /** @param data a copy of the body that the app cannot change. */
-  constructor(config: Config, destination: Target, data: unknown) {
-    this.#config = config
-    this.#destination = destination
-    this.#data = data
-    const earlier = config.glbpKey?.()
-    if (earlier instanceof RequestKey && earlier.#target === this.#currentTarget() && isSameBody(earlier.#data, data)) this.#keep(earlier.#value)
-  }
-
-  get header(): HeaderValues {
-    return this.#value ? { [IDEMPOTENCY_KEY]: this.#value } : {}
-  }
-
-  /** Takes the key from an attempt that the client has prepared. */
-  adopt({ headers }: RequestInit): void {
-    if (!this.#value) this.#keep(new Headers(headers).get(IDEMPOTENCY_KEY))
-  }
-
-  #keep(value: string | null | undefined): void {
-    if (!value || hasOwnKey(this.#config)) return
-    this.#value = value
-    this.#target = this.#currentTarget()
-    this.#config.glbpKey = () => this
-  }
-
-  #currentTarget(): string {
-    return `${this.#config.method} ${this.#destination.withQuery(this.#destination.url)}`
-  }
+export function keyHeader(config: Config, data: unknown, options: GlbpOptions = {}): HeaderValues {
+  if (!takesKey(options, config.method, config.glbp) || hasOwnKey(config)) return {}
+  const target = `${config.method} ${fullUrl(config)}`
+  const earlier = config.glbpKey?.()
+  const value = earlier?.target === target && isSameBody(earlier.data, data) ? earlier.value : newKey()
+  config.glbpKey = () => ({ value, target, data })
+  return { [IDEMPOTENCY_KEY]: value }
 }

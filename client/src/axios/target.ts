@@ -1,4 +1,5 @@
 import axios, { type AxiosRequestConfig } from 'axios'
+import { resolved } from '../rules/address.js'
 import { copyBody } from '../rules/body.js'
 import { baseOf, normalizeOrigin, resolvePath } from '../url.js'
 import { bare } from './transport.js'
@@ -6,6 +7,14 @@ import { bare } from './transport.js'
 /** `baseURL` and `url`, joined as axios does. XMLHttpRequest and Node also accept a URL object. */
 export const givenUrl = (config: AxiosRequestConfig): string =>
   bare().getUri({ ...config, url: String(config.url ?? ''), baseURL: String(config.baseURL || ''), params: undefined })
+
+/** The same with the query, and resolved against the page. */
+export function fullUrl(config: AxiosRequestConfig): string {
+  const given = givenUrl(config)
+  const query = serializeParams(config)
+  const url = query ? `${given.replace(/#.*/s, '')}${given.includes('?') ? '&' : '?'}${query}` : given
+  return resolved(url)?.href ?? url
+}
 
 /** Where a request goes, as it was at the call. Later changes to the app's objects do not affect it. */
 export class Target {

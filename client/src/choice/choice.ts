@@ -25,6 +25,8 @@ export interface FirstAttempt {
   named: Member | undefined
   /** See `Facts.origin`. */
   origin: Member | undefined
+  /** See `Facts.preceding`. */
+  preceding: Member | undefined
 }
 
 /** Gathers the facts for `choose`, and records what it has decided. */
@@ -58,13 +60,13 @@ export class Choice {
   }
 
   /** Where a request's first attempt would go now. This neither begins nor moves a session. */
-  forRequest({ session, kind, isWrite, route, limitMs, named, origin }: FirstAttempt): Decision<Member> {
+  forRequest({ session, kind, isWrite, route, limitMs, named, origin, preceding }: FirstAttempt): Decision<Member> {
     this.update(session)
     const facts: Facts<Member> = session === undefined
       ? { ranked: this.ranker.pick(), readmitted: this.readmission.choiceWithin(limitMs) }
       : this.#sessionFacts(session)
     const suspects = (facts.provisional ?? facts.ranked) && this.outliers.suspectsOf(route())
-    const decision = choose({ ...facts, kind, isWrite, named, origin, isUnloading: isUnloading(this.#core.env), suspects })
+    const decision = choose({ ...facts, kind, isWrite, named, origin, preceding, isUnloading: isUnloading(this.#core.env), suspects })
     this.#use(session, facts.provisional)
     if (decision.reason === 'recheck' && decision.gateway) this.outliers.noteRecheck(decision.gateway)
     return decision
@@ -84,6 +86,12 @@ export class Choice {
   /** The gateway for the copy of a request that is stuck. There is none unless another gateway is usable. */
   forCopy(tried: ReadonlySet<Member>): Member | undefined {
     return choose({ proven: this.ranking.alternative(tried) }).gateway
+  }
+
+  /** The gateway that a retry prefers to one that is out of rotation, if any. @param tried those in rotation at which it has failed. */
+  inPlaceOf(outOfRotation: Member, tried: readonly Member[]): Member | undefined {
+    const { ranking } = this
+    return tried.find(({ passesProbes }) => passesProbes) ?? (ranking.isHeldBack(outOfRotation) ? ranking.ranked()[0] : undefined)
   }
 
   /** The gateways that a request has not tried, the best first. */

@@ -20,6 +20,8 @@ export interface Facts<Gateway> {
   origin?: Gateway | undefined
   /** Where a new visitor's requests go until the session begins. Any of them may log in. */
   provisional?: Gateway | undefined
+  /** For a first attempt: the gateway at which an earlier write of its URL is in flight. */
+  preceding?: Gateway | undefined
   /** For a retry or a copy: a gateway that is known to work, or is due for a try. */
   proven?: Gateway | undefined
   /** For a first attempt: a gateway whose probe has passed late, and whose queue fits the attempt's time limit. */
@@ -34,7 +36,7 @@ export interface Facts<Gateway> {
   suspects?: ReadonlyMap<Gateway, Suspicion<Gateway>> | undefined
 }
 
-export type Reason = 'named' | 'session' | 'origin' | 'provisional' | 'proven' | 'readmitted' | 'replying' | 'ranked' | 'recheck' | 'diverted'
+export type Reason = 'named' | 'session' | 'origin' | 'provisional' | 'preceding' | 'proven' | 'readmitted' | 'replying' | 'ranked' | 'recheck' | 'diverted'
 
 export interface Decision<Gateway> {
   /** Undefined if no gateway is known, or the session has none. */
@@ -44,7 +46,7 @@ export interface Decision<Gateway> {
 
 /** Chooses a gateway. An earlier rule wins over a later one. */
 export function choose<Gateway>(facts: Facts<Gateway>): Decision<Gateway> {
-  const { named, isUnloading, session, origin, provisional, proven, readmitted, kind, isWrite, replying, ranked, suspects } = facts
+  const { named, isUnloading, session, origin, provisional, preceding, proven, readmitted, kind, isWrite, replying, ranked, suspects } = facts
   // Sending it elsewhere could lose it. A session's request takes that risk, unless the page is unloading already.
   if (named && (!session || isUnloading)) return { gateway: named, reason: 'named' }
   // No other gateway knows the user, so not even a suspicion moves a session.
@@ -59,6 +61,8 @@ export function choose<Gateway>(facts: Facts<Gateway>): Decision<Gateway> {
     return suspicion?.control ? { gateway: suspicion.control, reason: 'diverted' } : { gateway, reason }
   }
   if (provisional) return unlessSuspected(provisional, 'provisional')
+  // At any other gateway, it would have to wait for the end of that write.
+  if (preceding) return unlessSuspected(preceding, 'preceding')
   if (proven) return unlessSuspected(proven, 'proven')
   // A readmitted gateway often looks silent. A write that can be repeated would then be copied or aborted, although it is being applied.
   if (readmitted && kind && (!isWrite || staysAtGateway(kind))) return unlessSuspected(readmitted, 'readmitted')

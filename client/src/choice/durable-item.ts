@@ -1,5 +1,5 @@
 import type { Core } from '../core.js'
-import { readItem, writeItem } from '../pool/storage.js'
+import { readItem, writeItem } from '../storage.js'
 import type { Env, KeyValues } from '../types.js'
 
 /** The record in sessionStorage. */

@@ -1,7 +1,7 @@
 import type { Core } from '../core.js'
 import type { Member } from '../gateways/member.js'
 import { rendezvous, sortByRank } from '../order.js'
-import { readItem } from '../pool/storage.js'
+import { readItem } from '../storage.js'
 import { DurableItem } from './durable-item.js'
 
 /** The key of the session that the browser's cookies belong to. */

@@ -48,6 +48,8 @@ export class Ranking {
   readonly #label: string | undefined
   readonly #queues: Queues
   readonly #isPoolUnreachable: boolean
+  /** A gateway is drained, and another is still in service. */
+  readonly #avoidsDrain: boolean
   readonly #ranked: readonly Member[]
 
   constructor(core: Core, memory: Memory) {
@@ -65,6 +67,7 @@ export class Ranking {
     const measured = trust.countsAsEvidence ? members : []
     this.load.observe(measured, this.at)
     this.overload.update(measured, this.at)
+    this.#avoidsDrain = !this.#isPoolUnreachable && members.some(({ isDrained }) => isDrained) && members.some((member) => this.#isInService(member))
     this.#ranked = sortByRank(members, (member) => [...this.#tier(member), this.scoreOf(member)])
     const [first] = this.#ranked
     this.candidates = first ? this.#candidatesLike(first, members, memory) : []
@@ -159,6 +162,14 @@ export class Ranking {
     return member.entry.weight > 0 || this.isOverloaded(member)
   }
 
+  /**
+   * Whether requests avoid the gateway however doubtful those in rotation are. A drained host may run a broken release, and the site's
+   * own name may lead there too. It is rarely probed, so it escapes the doubt that a stall of the user's link casts on all others.
+   */
+  isHeldBack(member: Member): boolean {
+    return this.#avoidsDrain && !this.#isInService(member)
+  }
+
   /** The weight with which the gateway competes for this page, after its latency and queue. */
   weightOf(member: Member): number {
     return (this.overload.weightOf(member) || 1) * this.#latencyFactor(member)
@@ -202,6 +213,11 @@ export class Ranking {
     })
   }
 
+  /** It is in rotation, and neither the agents nor a comparison of probes have found it to have failed. */
+  #isInService(member: Member): boolean {
+    return this.hasWeight(member) && !member.hasFailed
+  }
+
   #latencyFactor(member: Member): number {
     return this.#queues.factorOf(member) / member.latency.slowness
   }
@@ -220,6 +236,7 @@ export class Ranking {
     const weight = this.overload.weightOf(member)
     const isOverloaded = this.overload.includes(member)
     return [
+      this.isHeldBack(member),
       member.isDown && !isOverloaded,
       !alive && !isOverloaded,
       inDoubt || (this.#isPoolUnreachable && !member.isSpare),

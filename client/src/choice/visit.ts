@@ -1,6 +1,7 @@
 import type { Core } from '../core.js'
 import { EJECTION_MAX_MS } from '../gateways/registry.js'
-import { HEALTH_MAX_AGE_MS, readItem, recordKey, restoreLatencies, writeItem } from '../pool/storage.js'
+import { HEALTH_MAX_AGE_MS, recordKey, restoreLatencies } from '../pool/storage.js'
+import { readItem, writeItem } from '../storage.js'
 
 /** Enough seeds to spread browsers by weight, and too few to identify one. */
 const SEEDS = 10_000
@@ -21,8 +22,7 @@ interface Stored {
 }
 
 /**
- * What a page passes on to the next: its gateway, whose responses are in the HTTP cache, and what it has measured. Each gateway has
- * its own entries there, so a page that moves can find an outdated response.
+ * What a page passes on to the next: its gateway, whose responses are in the HTTP cache, and what it has measured.
  */
 export class Visit {
   /** The browser's key for rendezvous hashing. */

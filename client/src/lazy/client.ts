@@ -2,6 +2,7 @@ import type { Client } from '../client.js'
 import { plainClient } from '../disabled/plain.js'
 import { currentPage } from '../env.js'
 import { plainFetch } from '../rules/global-fetch.js'
+import { WriteOrder } from '../rules/write-order.js'
 import { allowsOrigin, isTabWarm, type StartEnv } from '../start/conditions.js'
 import type { Glbp, GlbpOptions } from '../types.js'
 import { createDispatch, type Dispatch } from './dispatch.js'
@@ -28,11 +29,13 @@ export function createLazyClient(options: GlbpOptions): LazyClient {
   const createdAt = performance.now()
   const send = plainFetch(options.env?.fetch)
   const queued: ((client: Client) => void)[] = []
+  const writeOrder = new WriteOrder(() => performance.now())
   let client: Client | undefined
   let starts = 0
 
   const file = download(() => import('./glbp-core.js'), ({ createClient }) => {
     client = createClient(options, originalFetch, performance.now() - createdAt)
+    client.writeOrder = writeOrder
     for (const call of queued) call(client)
     for (; starts; starts--) client.start()
     client.emit('update', undefined)
@@ -42,15 +45,15 @@ export function createLazyClient(options: GlbpOptions): LazyClient {
   const isOriginAllowed = allowsOrigin(env, options)
   const readsAtOrigin = isOriginAllowed && !isTabWarm(env)
   const loader = createLoader(file, !readsAtOrigin)
-  const dispatch = createDispatch(options, loader, isOriginAllowed, readsAtOrigin)
+  const dispatch = createDispatch({ options, loader, writeOrder, isOriginAllowed, readsAtOrigin, learn: (origin) => client?.learn(origin) })
 
   const current = (): Glbp => client ?? initial
-  const afterWait = (): Promise<Glbp> => (client ? Promise.resolve(client) : loader.wait().then(current))
+  const afterWait = (): Promise<Glbp> => (client ? Promise.resolve(client) : loader.outwait().then(current))
   const onArrival = (call: (client: Client) => void): void => void (client ? call(client) : queued.push(call))
 
   const fetch: Glbp['fetch'] = async (input, init) => {
     if (send.isEcho(init)) return send(input, init)
-    return client ? client.fetch(input, init) : fetchEarly(input, init, { options, dispatch, plain: send, viaClient: fetch })
+    return client ? client.fetch(input, init) : fetchEarly(input, init, { options, dispatch, plain: send, viaClient: fetch, mayBeGlobal: globalThis.fetch !== originalFetch })
   }
   const initial: Glbp = { ...plainClient(options, fetch), status: 'starting' }
   // An app may show nothing while the status is `starting`, and it must work even if the client never comes.

@@ -32,17 +32,25 @@ export function download<Module, T>(load: () => Promise<Module>, use: (module: M
     // A server's file does not come back, and a timer would keep Node running.
     if (failures < TIMERS && globalThis.location) timer = setTimeout(() => void file.start(), RETRY_MS * 2 ** failures)
     failures++
-    // Firefox and older versions of Chromium never request a URL again whose import has failed. Only the error shows which
-    // URL the bundler has given the file. webpack's error does not match, and webpack requests the file again by itself.
-    const url = /imported module: ([^\s?]+)/.exec(String(error))?.[1]
-    if (url) load = () => import(/* @vite-ignore */ /* webpackIgnore: true */ `${url}?try=${failures}`) as Promise<Module>
   }
+
+  /**
+   * The bundler's own import comes first, because only the bundler can use a chunk of webpack's `output.module`.
+   * Firefox and older versions of Chromium never request a URL again whose import has failed, so a later try goes on with a new URL.
+   * Only the error shows which URL the bundler has given the file. A script element, which needs no error text, never loads the file in
+   * some builds. Safari and SystemJS name no URL, and never download the file again. Such a tab works as it does without the client.
+   */
+  const importFile = (): Promise<Module> => withoutPreloadError(load).catch((error: unknown) => {
+    const url = /imported module: ([^\s?]+)/.exec(String(error))?.[1]
+    if (!failures || !url) throw error
+    return withoutPreloadError(() => import(/* @vite-ignore */ /* webpackIgnore: true */ `${url}?try=${failures}`) as Promise<Module>)
+  })
 
   const file: Download<T> = {
     arrival: new Promise((resolve) => (onArrival = resolve)),
     start() {
       clearTimeout(timer)
-      return (running ??= withoutPreloadError(load).then(onLoad, onFailure).catch(console.error))
+      return (running ??= importFile().then(onLoad, onFailure).catch(console.error))
     },
   }
   return file

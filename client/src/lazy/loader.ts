@@ -20,6 +20,8 @@ export interface Loader {
   firstTry: Promise<unknown>
   /** Begins the download, unless it has begun. Resolves when the files have arrived, have failed or are overdue, and at the latest after `ms`. */
   wait(ms?: number): Promise<unknown>
+  /** Like `wait`, but also through further tries, since a socket that opens without the client never reconnects. */
+  outwait(): Promise<unknown>
   /** Tries again at once if the download has failed. */
   retry(): void
   /** Puts the download off while a read is in flight. @param read must not reject. */
@@ -27,7 +29,7 @@ export interface Loader {
 }
 
 /** Resolves as `promise` does, or after `ms`. */
-function atMost(ms: number, promise: Promise<unknown>): Promise<unknown> {
+export function atMost(ms: number, promise: Promise<unknown>): Promise<unknown> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, ms)
     void promise.then(resolve).then(() => clearTimeout(timer))
@@ -41,6 +43,7 @@ export function createLoader(client: Download, isUrgent: boolean): Loader {
   let round: Promise<unknown> | undefined
   /** All who wait share it, so that writes leave in the order of their calls. */
   let waiting: Promise<unknown> | undefined
+  let outwaiting: Promise<unknown> | undefined
   let hasEnded = false
   let onFirstTry: (end: Promise<unknown>) => void
   const firstTry = new Promise((resolve) => (onFirstTry = resolve))
@@ -77,6 +80,7 @@ export function createLoader(client: Download, isUrgent: boolean): Loader {
     arrival: (file = client) => Promise.all([client.arrival, file.arrival]),
     firstTry,
     wait: (ms = WAIT_MS) => atMost(Math.min(ms, WAIT_MS), (waiting ??= atMost(WAIT_MS, begin()))),
+    outwait: () => (outwaiting ??= atMost(WAIT_MS, begin().then(() => client.arrival))),
     retry: () => void (hasEnded && newRound()),
     deferFor(read) {
       const late = beginIn(LATE_MS)

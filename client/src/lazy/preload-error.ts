@@ -1,5 +1,6 @@
 // Vite reports a failed import with an event, on which many apps reload the page. They would reload for ever while the client's
 // file is missing, although they work without it. So they must not get the event for that file.
+// A plain `import()` cannot avoid the event, because Vite wraps each one whose file it bundles.
 
 const ownErrors = new WeakSet<object>()
 let pending = 0

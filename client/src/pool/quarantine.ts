@@ -12,6 +12,10 @@ interface Outage {
   at: number
   /** The agents are down, and not merely slow. */
   isCertain: boolean
+  /** No gateway has responded either. */
+  isCutOff?: boolean
+  /** The probes in flight that are to find that out. */
+  probes?: Promise<boolean> | undefined
 }
 
 /** Decides whether the pool in use is too old to be used. It reads the wall clock, because `Env.now` may stand still while a device sleeps. */
@@ -41,6 +45,11 @@ export class Quarantine {
     return this.isPossible && this.isPoolOld && !this.#currentOutage?.isCertain
   }
 
+  /** Neither an agent nor any gateway responds, as on a device that has no network yet. */
+  get isCutOff(): boolean {
+    return this.isActive && !!this.#currentOutage?.isCutOff
+  }
+
   served(at = this.#wall()): void {
     this.#servedAt = at
     this.forgetFailures()
@@ -52,15 +61,23 @@ export class Quarantine {
   }
 
   /**
-   * While the agents are down, the old pool is the best that the client has.
+   * While the agents are down, the old pool is the best that the client has. Polls also fail on a device that has no network, so a
+   * quarantine ends only if some host responds. Until one does, the old pool would be of no use either.
    * @param lateResponses resolves when all requests of the failed polls have ended.
    * @returns whether this failure has ended the quarantine.
    */
-  async pollFailed(lateResponses: Promise<unknown>): Promise<boolean> {
+  async pollFailed(lateResponses: Promise<unknown>, doesAnyHostRespond: () => Promise<boolean>): Promise<boolean> {
     const outage = (this.#outage = this.#currentOutage ?? { polls: 0, at: 0, isCertain: false })
     outage.at = this.#wall()
     if (++outage.polls < FAILED_POLLS) return false
+    const wasCutOff = outage.isCutOff
     await lateResponses
+    if (this.isActive && outage === this.#outage) {
+      outage.isCutOff = !(await (outage.probes ??= doesAnyHostRespond()))
+      outage.probes = undefined
+      // If the network has only just returned, the agents get another poll.
+      if (outage.isCutOff || wasCutOff) return false
+    }
     const wasActive = this.isActive
     outage.isCertain = true
     return wasActive && !this.isActive

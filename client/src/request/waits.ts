@@ -23,6 +23,8 @@ export interface Situation {
   keepalive: boolean
   /** It is a write, and an earlier one still waits. */
   isBehind: boolean
+  /** How long it has to wait for another write of its URL. Infinity if that one has to end first. */
+  turnMs: number
   /** Its gateway would be chosen from a missing or outdated pool or probe, and a new one has been requested. */
   needsEvidence: boolean
   /** It cannot be retried, and nothing shows yet that its gateway works. */
@@ -32,7 +34,7 @@ export interface Situation {
 }
 
 export interface Wait {
-  for: 'first pool' | 'earlier write' | 'probe' | 'evidence'
+  for: 'first pool' | 'earlier write' | 'turn' | 'probe' | 'evidence'
   until: number
 }
 
@@ -41,10 +43,12 @@ export function nextWait(situation: Situation): Wait | undefined {
   const { now, calledAt, chosenAt, expiresAt, isStarted } = situation
   const wait = (what: Wait['for'], until: number): Wait | undefined => (isStarted && now < until ? { for: what, until } : undefined)
   if (chosenAt === undefined) return wait('first pool', calledAt + POLICY.poolWaitMs)
-  // The page may be gone before a wait ends.
-  if (situation.keepalive) return undefined
+  const turn: Wait | undefined = situation.turnMs > 0 ? { for: 'turn', until: now + situation.turnMs } : undefined
+  // The page may be gone before any other wait ends.
+  if (situation.keepalive) return turn
   // This wait needs no limit, because the first write in the queue limits its own wait by the earliest timeout of them all.
   if (situation.isBehind) return { for: 'earlier write', until: Infinity }
+  if (turn) return turn
   const affordableMs = (expiresAt - chosenAt) * (situation.isOutrun ? SHARE_IF_OUTRUN : SHARE_OF_TIMEOUT)
   if (situation.needsProbe) return wait('probe', chosenAt + Math.min(POLICY.probeWaitMs, affordableMs))
   if (situation.needsEvidence) return wait('evidence', chosenAt + Math.min(POLICY.evidenceWaitMs, affordableMs))

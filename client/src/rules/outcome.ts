@@ -17,7 +17,11 @@ export const mayBeApplied = ({ status = 0, isUnsent }: Result): boolean => !isUn
 /** The value of `outcomeUnknown` for a request that has failed after these attempts. */
 export const isOutcomeUnknown = (isWrite: boolean, attempts: readonly Result[]): boolean => isWrite && attempts.some(mayBeApplied)
 
-/** Whether a write's response may refuse it only because one of its other attempts has been applied. */
-export function mayRefuseOwnWrite(status: number, others: readonly Result[]): boolean {
-  return REFUSALS_OF_A_REPEAT.includes(status) && others.some(mayBeApplied)
+/**
+ * Whether a write's response may refuse it only because one of its other attempts has been applied. Any 4xx can, as when the old password
+ * is no longer right. With an idempotency key, the app can safely repeat the write, so it gets a 401 and can refresh its token.
+ */
+export function mayRefuseOwnWrite(status: number, hasKey: boolean, others: readonly Result[]): boolean {
+  const isRefusal = hasKey ? REFUSALS_OF_A_REPEAT.includes(status) : status >= 400 && status < 500
+  return isRefusal && others.some(mayBeApplied)
 }

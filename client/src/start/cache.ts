@@ -1,5 +1,7 @@
 // A write at a gateway does not remove the origin's responses from the browser's cache. So a read at the origin must revalidate,
 // unless its URL has been revalidated since the last write of any tab. Without a record, every read revalidates.
+import { hashOf } from '../rules/written.js'
+import { readItem, writeItem } from '../storage.js'
 import type { GlbpOptions } from '../types.js'
 import type { StartEnv } from './conditions.js'
 
@@ -11,24 +13,10 @@ const WRITE_MS = 75_000
 
 type Options = Pick<GlbpOptions, 'storageKey'>
 
-/** A URL may contain a secret, so only its hash is stored. */
-const hashOf = (url: string): number => [...url].reduce((hash, character) => Math.imul(hash ^ character.charCodeAt(0), 16_777_619), 1)
+const load = (env: StartEnv): number[] => readItem(env, KEY)?.split(',').map(Number) ?? []
 
-function load(env: StartEnv): number[] {
-  try {
-    return env.storage()?.getItem(KEY)?.split(',').map(Number) ?? []
-  } catch {
-    return []
-  }
-}
-
-function store(env: StartEnv, { storageKey }: Options, record: number[]): void {
-  try {
-    if (storageKey !== false) env.storage()?.setItem(KEY, record.join())
-  } catch {
-    // Storage is forbidden or full. The note of a write is shorter than any list that it replaces, so that one is never lost.
-  }
-}
+/** The note of a write is shorter than any list that it replaces, so a full storage never loses that one. */
+const store = (env: StartEnv, { storageKey }: Options, record: number[]): void => writeItem(env, storageKey !== false && KEY, record.join())
 
 /** Call it when a write is sent, and again when it has ended. */
 export function noteWrite(env: StartEnv, options: Options): void {

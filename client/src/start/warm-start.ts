@@ -5,7 +5,6 @@ import type { Member } from '../gateways/member.js'
 import type { Captured } from '../request/capture.js'
 import type { Credentials } from '../request/credentials.js'
 import { isUpload } from '../rules/body.js'
-import { isSafe } from '../rules/kind.js'
 import { Timer } from '../time.js'
 import { noteWrite, revalidation } from './cache.js'
 import { allowsOrigin, isFreeRead, isTabWarm, noteTabWarm } from './conditions.js'
@@ -75,11 +74,9 @@ export class WarmStart {
   }
 
   /** As `revalidation` in cache.ts, for an attempt. An origin in the pool gets the writes too, which keeps its cache current. */
-  revalidation(member: Member, url: string, { init: { method, cache = 'default' }, glbp }: Captured): ((status: number) => void) | undefined {
-    const { env, options } = this.#core
+  revalidation(member: Member, resource: string): ((status: number) => void) | undefined {
     const missesWrites = this.#isAllowed && this.#isUnlistedOrigin(member)
-    if (!missesWrites || !isSafe(method) || cache !== 'default') return undefined
-    return revalidation(env, options, (glbp.withQuery?.(url) ?? url).slice(member.url.length))
+    return missesWrites ? revalidation(this.#core.env, this.#core.options, resource) : undefined
   }
 
   /** The page is hidden or ends. If it has a connection to its gateway, the tab's next page can start there. */

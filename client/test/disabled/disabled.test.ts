@@ -15,9 +15,9 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-/** Each of these would change a request of an enabled client. */
+/** Each of these would change a request of an enabled client. rules/entries.test.ts has `idempotencyKey`, which still applies. */
 const OPTIONS: GlbpOptions = {
-  enabled: false, credentials: 'include', idempotencyKey: true, nativeErrors: true, timeout: 1, tryTimeout: 1, tries: 3,
+  enabled: false, credentials: 'include', nativeErrors: true, timeout: 1, tryTimeout: 1, tries: 3,
 }
 
 function respond({ request, response, body }: Call) {
@@ -55,7 +55,6 @@ describe('fetch', () => {
     'a 502': (url) => [`${url}/502`],
     'a redirect': (url) => [`${url}/moved`],
     'a reset GET': (url) => [`${url}/reset`],
-    'a reset PUT': (url) => [`${url}/reset`, { ...post, method: 'PUT' }],
     'an aborted signal': (url) => [`${url}/200`, { signal: AbortSignal.abort() }],
     'a GET with a body': (url) => [`${url}/200`, { body: 'text' }],
     'a path on a server': () => ['/200'],
@@ -85,6 +84,13 @@ describe('fetch', () => {
       await Promise.all([1, 2, 3].map(() => send(`${url}/200`, post)))
       expect(site.calls.map(({ request }) => request.headers.authorization)).toEqual(['token', 'token', 'token'])
     })
+  })
+
+  it('a reset PUT has the same error, with the properties of a GlbpError', async () => {
+    const { url, glbp, observe } = await setUp()
+    const run = (send: typeof fetch) => observe(() => send(`${url}/reset`, { ...post, method: 'PUT' }).catch(describeError))
+    const control = await run(fetch)
+    expect(await run(glbp.fetch)).toEqual({ ...control, result: ['TypeError', 'fetch failed', ['code', 'attempts', 'outcomeUnknown']] })
   })
 
   it('can be the global fetch', async () => {

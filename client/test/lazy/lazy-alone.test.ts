@@ -2,7 +2,7 @@
 // What glbp-client/lazy sends without the client: an app relies on the same errors, time limits and sessions as with it.
 import axios from 'axios'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { GlbpInit, GlbpOptions } from '../../src/types.js'
+import { createGlbp, type GlbpInit, type GlbpOptions } from '../../src/index.js'
 import { DOWNLOAD_MS, lazyPage, ORIGIN, type LazyPage } from '../support/lazy-page.js'
 import { transport, WAYS } from '../support/lazy-ways.js'
 import { pool } from '../world.js'
@@ -36,7 +36,11 @@ describe.each(Object.entries(WAYS))('%s', (way, sendWith) => {
       ['with a short time limit', () => undefined, { timeout: 2000 }, {}],
       ['with a key', () => undefined, {}, { glbp: { key: 'a' } }],
       ['with keepalive', () => undefined, {}, { keepalive: true }],
-    ])("a read %s does not come from the origin's cache", async (_, prepare, options, init) => {
+    ])("a read %s does not come from the origin's cache after a write at a gateway", async (_, prepare, options, init) => {
+      const earlier = createGlbp(page.options({ pool: pool() }))
+      await page.settle(earlier.fetch('/api', POST))
+      earlier.stop()
+      page.world.calls.length = 0
       prepare()
       await page.settle(open(options)('/api', init))
       expect([page.sent(), revalidates(page.world.calls[0]!.init)]).toEqual([['GET origin'], true])

@@ -103,11 +103,27 @@ describe('the members', () => {
       value!.close()
     })
 
-    it.each([['missing', 10], ['hanging', 10_000]] as const)("returns the platform's at the origin if the file is %s", async (state, waitMs) => {
+    it("returns the client's connection, which reconnects, if one download fails and the next works", async () => {
+      page.files.state = 'missing'
+      setTimeout(() => (page.files.state = 'served'), 100)
+      const { value } = await page.settle<{ close(): void }>(page.open()[kind]('/live'))
+      await page.world.pass(1000)
+      const [first] = page.world[list]
+      first!.tell('open')
+      if (kind === 'socket') first!.tell('close', { code: 1006 })
+      else first!.break(false)
+      await page.world.pass(5000)
+      expect(page.world[list].length).toBeGreaterThan(1)
+      value!.close()
+    })
+
+    it.each(['missing', 'hanging'] as const)("returns the platform's at the origin if the file is %s, and a later one does not wait", async (state) => {
       page.files.state = state
-      const { value, ms } = await page.settle<{ url: string }>(page.open()[kind]('/live'))
-      expect([ms, value!.url.replace('ws', 'http')]).toEqual([waitMs, `${ORIGIN}/live`])
+      const glbp = page.open()
+      const { value, ms } = await page.settle<{ url: string }>(glbp[kind]('/live'))
+      expect([ms <= 10_000, value!.url.replace('ws', 'http')]).toEqual([true, `${ORIGIN}/live`])
       expect(value).toBe(page.world[list][0])
+      expect((await page.settle<unknown>(glbp[kind]('/live'))).ms).toBe(0)
     })
   })
 })

@@ -53,5 +53,14 @@ it.each(['Failed to fetch', 'error loading'])('after "%s dynamically imported mo
   const file = download(load, ({ name }) => name)
   await file.start()
   await file.start()
-  expect([file.value, load.mock.calls.length]).toEqual(['chunk', 1])
+  expect(file.value).toBe('chunk')
+})
+
+it("the next try repeats the bundler's own import first, since webpack's chunk is no use without webpack", async () => {
+  const url = 'data:text/javascript,export%20const%20ids=[7]//'
+  const load = vi.fn(() => Promise.resolve({ name: 'client' })).mockRejectedValueOnce(new TypeError(`Failed to fetch dynamically imported module: ${url}`))
+  const file = download(load, ({ name }) => name)
+  await file.start()
+  await file.start()
+  expect(file.value).toBe('client')
 })

@@ -19,11 +19,12 @@ describe.each(Object.entries(WAYS))('%s', (way, sendWith) => {
   const breakOrigin = (fault: Parameters<LazyPage['world']['inject']>[1]) => page.world.hosts.set(ORIGIN, fault)
 
   describe('a read', () => {
-    it.each(['/api', 'api', `${ORIGIN}/api`])('of %s goes to the origin at once, and revalidates', async (url) => {
+    it.each(['/api', 'api', `${ORIGIN}/api`])('of %s goes to the origin at once, and revalidates unless that takes a header', async (url) => {
       const { value, ms } = await page.settle(open()(url))
       expect([value, ms, page.sent(), page.files.tries]).toEqual([200, 2, ['GET origin'], []])
       const { cache, headers } = page.world.calls[0]!.init
-      expect(way === 'fetch' ? cache : new Headers(headers).get('Cache-Control')).toBe(way === 'fetch' ? 'no-cache' : 'max-age=0')
+      // The header would need a preflight if the read were redirected to a file store.
+      expect([cache, new Headers(headers).get('Cache-Control')]).toEqual([way === 'fetch' ? 'no-cache' : undefined, null])
     })
 
     it('by POST does so too', async () => {
@@ -132,7 +133,7 @@ describe.each(Object.entries(WAYS))('%s', (way, sendWith) => {
       expect(await page.settle(send('/api', POST))).toEqual({ value: 200, ms: 2 })
     })
 
-    it('that has left without a key is not repeated under the option idempotencyKey', async () => {
+    it('that has left without the client is not repeated under the option idempotencyKey', async () => {
       page.files.ms = 11_000
       breakOrigin({ status: 502, ms: 3000 })
       expect([(await page.settle(open({ idempotencyKey: true })('/api', POST))).value, page.sent()]).toEqual([502, ['POST origin']])

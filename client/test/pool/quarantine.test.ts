@@ -235,6 +235,71 @@ it.each([[500, 3000], [6000, 30]])('a device that wakes without a network for %i
   }
 })
 
+describe.each<GlbpOptions>([{}, { gateways: [STATIC] }, { gateways: ['/'] }])('with %j', (options) => {
+  it.each([['down', 8000], ['down', 30_000], ['stall', 30_000]] as const)('a laptop whose network is %s for %i ms after waking sends no token to staging', async (fault, ms) => {
+    for (const seed of SEEDS) {
+      const user = await User.after(seed, options)
+      for (const host of [...user.world.hosts.keys(), 'http://page']) user.world.hosts.set(host, fault)
+      user.comeBack('a tab whose device has slept')
+      await user.send({}, ms)
+      user.replaceHosts()
+      for (let count = 0; count < 5; count++) await user.send(POST, 2000)
+      expect([user.sentTo.filter((origin) => OLD.includes(origin)), await user.send(POST)]).toEqual([[], 200])
+    }
+  })
+})
+
+it('a page whose only gateways are withheld is degraded while no host responds, and recovers with the old pool', async () => {
+  const user = await User.after(1)
+  user.world.hosts.clear()
+  user.comeBack('a new page')
+  await user.world.pass(10_000)
+  expect(user.glbp.status).toBe('degraded')
+  for (const host of OLD) user.world.hosts.set(host, {})
+  expect([await user.send(POST, 13_000), user.glbp.status]).toEqual([200, 'ok'])
+})
+
+describe.each(TRANSPORTS)("with %s, after ten hidden minutes in which the origin's host and the agent were lost", (transport) => {
+  async function afterLoss(fault: 'down' | 'stall', seed = 1): Promise<User> {
+    const user = await User.after(seed, { gateways: ['/'], credentials: 'include' })
+    for (const host of ['http://page', AGENT, OLD[0]!]) user.world.hosts.set(host, fault)
+    for (const host of OLD.slice(1)) user.world.hosts.set(host, ({ path }) => (path.startsWith('/pool') ? 'down' : {}))
+    user.comeBack('a tab that is shown again', 660_000)
+    return user
+  }
+
+  it.each(['down', 'stall'] as const)('a POST is served by the old pool if they are %s', async (fault) => {
+    for (const seed of SEEDS) {
+      const user = await afterLoss(fault, seed)
+      expect([await user.send(POST, 17_000, transport), user.sentTo.length]).toEqual([200, 1])
+    }
+  })
+
+  it('a POST with a timeout of 10 s fails without having been sent', async () => {
+    const user = await afterLoss('stall')
+    expect([await user.send({ ...POST, glbp: { timeout: 10_000 } }, 10_100, transport), user.sentTo]).toMatchObject([{ outcomeUnknown: false }, []])
+  })
+
+  it('a POST still goes to the origin without that wait if only the agent is lost', async () => {
+    const user = await afterLoss('stall')
+    user.world.hosts.set('http://page', {})
+    expect([await user.send(POST, 3000, transport), user.sentTo]).toEqual([200, ['http://page']])
+  })
+})
+
+it('after a sleep, an idle tab learns of a drain as soon as the other tab does', async () => {
+  const user = await User.after(1)
+  const [busy, idle] = [user.glbp, user.load()]
+  await user.world.pass(6000)
+  const drained = poolOf(OLD, 2000)
+  drained.gateways[0]!.weight = 0
+  for (const host of [AGENT, ...OLD]) user.world.hosts.set(host, ({ path }) => (path.startsWith('/pool') ? { body: drained } : {}))
+  vi.setSystemTime(Date.now() + 3_600_000)
+  void busy.fetch('/api')
+  await user.world.pass(50)
+  expect([busy, idle].map((glbp) => glbp.pool?.term)).toEqual([2000, 2000])
+})
+
 it.each([['POST', 'down'], ['POST', 'stall'], ['PUT', 'stall']] as const)('a %s is not lost at the only entry of gateways, if that is %s', async (method, fault) => {
   const user = await User.after(1, { gateways: [STATIC] })
   await user.world.pass(10_000)
@@ -264,11 +329,13 @@ it('a second window stops waiting for silent agents as soon as the first', async
   expect(await user.send(POST, 13_000)).toBe(200)
 })
 
-it.each([[OLD.slice(1, 2)], [[]]])('a closing tab sends its keepalive request only to the host of a configured agent: %j', async (hosts) => {
+it.each<[string, string[]]>([
+  ['pagehide', OLD.slice(1, 2)], ['beforeunload', OLD.slice(1, 2)], ['pagehide', []], ['beforeunload', []],
+])('in %s, a closing tab sends its keepalive request only to the host of a configured agent: %j', async (type, hosts) => {
   const user = await User.after(1, { agents: [AGENT, ...hosts].map((url) => `${url}/pool/web`) })
   user.comeBack('a hidden tab')
   user.glbp.pick()
-  Object.assign(user.tab.window, { event: new Event('pagehide') })
+  Object.assign(user.tab.window, { event: new Event(type) })
   const outcome = user.send({ ...POST, keepalive: true }, 0)
   expect(user.sentTo).toEqual(hosts)
   await outcome

@@ -1,5 +1,7 @@
 // A retry neither lets an older write win, nor reports that nothing has changed, nor goes to a gateway that is out of rotation.
+import axios, { type AxiosError } from 'axios'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { glbpAdapter } from '../../src/axios/index.js'
 import type { GlbpInit, GlbpOptions, PoolGateway } from '../../src/index.js'
 import { DOWN, LOST, request, TRANSPORTS, visit, type Visit } from '../support/visitor.js'
 import type { Answer } from '../world.js'
@@ -108,13 +110,15 @@ describe.each(TRANSPORTS)('with %s', (transport) => {
     })
   })
 
+  async function retriedWith(status: number, first: Answer, init: GlbpInit): Promise<unknown> {
+    const site = await visit(transport)
+    answer(site, site.home, first)
+    answer(site, site.other, { status })
+    return site.send(init, 11_000)
+  }
+
   describe.each([404, 409, 410, 412])('the status %i', (status) => {
-    async function retried(first: Answer, init: GlbpInit): Promise<unknown> {
-      const site = await visit(transport)
-      answer(site, site.home, first)
-      answer(site, site.other, { status })
-      return site.send(init, 11_000)
-    }
+    const retried = (first: Answer, init: GlbpInit) => retriedWith(status, first, init)
 
     it.each<[Answer, GlbpInit]>([
       ['down', DELETE], [{ status: 502 }, PUT], ['down', { method: 'POST', glbp: { retry: true } }], ['down', { method: 'POST', ...KEY }],
@@ -126,6 +130,20 @@ describe.each(TRANSPORTS)('with %s', (transport) => {
 
     it.each<[string, Answer, GlbpInit]>([
       ['the first attempt', { status }, DELETE], ['a retry after GLBP-Unsent', unsent(502, 'DELETE'), DELETE], ['the retry of a read', 'down', {}],
+    ])('arrives for %s', async (_, first, init) => {
+      expect(await retried(first, init)).toBe(status)
+    })
+  })
+
+  describe.each([400, 401, 403, 422, 429])('the status %i for a change of the password', (status) => {
+    const retried = (first: Answer, init: GlbpInit) => retriedWith(status, first, init)
+
+    it.each<Answer>(['down', { status: 502 }])('rejects after %j', async (first) => {
+      expect(await retried(first, PUT)).toMatchObject(UNKNOWN)
+    })
+
+    it.each<[string, Answer, GlbpInit]>([
+      ['the first attempt', { status }, PUT], ['a retry after GLBP-Unsent', unsent(502, 'PUT'), PUT], ['a write with a key', 'down', { ...PUT, ...KEY }],
     ])('arrives for %s', async (_, first, init) => {
       expect(await retried(first, init)).toBe(status)
     })
@@ -168,4 +186,23 @@ describe.each(TRANSPORTS)('with %s', (transport) => {
       expect([await send(PUT), sentTo()]).toEqual([200, [home, other]])
     })
   })
+})
+
+it.each([{}, KEY])('an app that refreshes its token at a 401 stays logged in when the retry of a PUT with %j gets one', async ({ headers }: GlbpInit) => {
+  const { world, glbp, home, other } = await visit('axios')
+  const http = axios.create({ adapter: glbpAdapter(glbp) })
+  let token = 'expired'
+  http.interceptors.request.use((config) => Object.assign(config, { headers: config.headers.set('Authorization', token) }))
+  http.interceptors.response.use(null, async (error: AxiosError) => {
+    if (error.response?.status !== 401) throw error
+    token = await http.post('/refresh').then(() => 'fresh', () => 'logged out')
+    return http(error.config!)
+  })
+  world.hosts.set(home, 'down')
+  world.hosts.set(other, ({ path, init }) => ({ status: path === '/api' && new Headers(init.headers).get('Authorization') !== 'fresh' ? 401 : 200 }))
+
+  const [saved] = await Promise.all([http.put('/api', {}, { headers: { ...headers } as never }).catch((error: unknown) => error), world.pass(1000)])
+  const [next] = await Promise.all([http.get('/api'), world.pass(1000)])
+  expect([token, next.status]).toEqual(['fresh', 200])
+  if (headers) expect(saved).toMatchObject({ status: 200 })
 })

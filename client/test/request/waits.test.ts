@@ -4,7 +4,7 @@ import { nextWait, type Situation, type Wait } from '../../src/request/waits.js'
 
 const READY: Situation = {
   now: 0, calledAt: 0, chosenAt: 0, expiresAt: Infinity,
-  isStarted: true, keepalive: false, isBehind: false, needsEvidence: false, needsProbe: false, isOutrun: false,
+  isStarted: true, keepalive: false, isBehind: false, turnMs: 0, needsEvidence: false, needsProbe: false, isOutrun: false,
 }
 
 describe('nextWait', () => {
@@ -30,6 +30,10 @@ describe('nextWait', () => {
     'with %o, no timer lets a write pass an earlier one', (facts) => {
       expect(nextWait({ ...READY, ...facts, isBehind: true })).toEqual({ for: 'earlier write', until: Infinity })
     })
+
+  it.each<Partial<Situation>>([{}, { keepalive: true }, { needsProbe: true }, { isStarted: false }])('with %o, a write waits for its turn', (facts) => {
+    expect(nextWait({ ...READY, ...facts, now: 100, turnMs: 50 })).toEqual({ for: 'turn', until: 150 })
+  })
 
   it.each<Partial<Situation>>([{}, { isOutrun: true }, { keepalive: true, isBehind: true, needsProbe: true, needsEvidence: true }])(
     'with %o, a request leaves at once', (facts) => {

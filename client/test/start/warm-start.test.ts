@@ -4,6 +4,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { glbpAdapter } from '../../src/axios/index.js'
 import { createGlbp, type Glbp, type GlbpInit, type GlbpOptions } from '../../src/index.js'
 import { request, TRANSPORTS } from '../support/visitor.js'
+import { transport } from '../support/lazy-ways.js'
 import { cluster, fakePage, pool, World, type Handler } from '../world.js'
 
 const ORIGIN = 'http://page'
@@ -282,13 +283,14 @@ describe("the origin's cache", () => {
     expect(await modeOf(await Site.visited(), read('/api', { cache: 'force-cache' }))).toBe('force-cache')
   })
 
-  it("is revalidated with a header by axios, for each value of params, unless the app has set that header", async () => {
+  it('is revalidated with a header by axios, only for a written URL, and unless the app has set that header', async () => {
     const site = await Site.visited()
     const headerOf = async (params: object, headers = {}) => {
-      const { init } = await site.load((glbp) => axios('/api', { params, headers, adapter: glbpAdapter(glbp) }))
+      const { init } = await site.load((glbp) => axios('/api', { params, headers, adapter: glbpAdapter(glbp, { adapter: transport(site.world.env().fetch!) }) }))
       return new Headers(init.headers).get('Cache-Control')
     }
-    expect([await headerOf({ page: 1 }), await headerOf({ page: 1 }), await headerOf({ page: 2 })]).toEqual(['max-age=0', null, 'max-age=0'])
+    for (const page of [1, 3]) await site.load(read(`/api?page=${page}`, { method: 'PUT' }))
+    expect([await headerOf({ page: 1 }), await headerOf({ page: 1 }), await headerOf({ page: 2 })]).toEqual(['max-age=0', null, null])
     expect(await headerOf({ page: 3 }, { 'cache-control': 'no-cache' })).toBe('no-cache')
   })
 })
