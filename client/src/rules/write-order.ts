@@ -68,11 +68,16 @@ export class Turn {
     void Promise.resolve().then(() => this.#line.find((other) => !other.gateway)?.onChange?.())
   }
 
+  /** The write may have been applied, and will not be applied again. So no earlier one may follow it. */
+  overwriteEarlier(): void {
+    for (const earlier of this.#line.slice(0, this.#line.indexOf(this))) earlier.isOverwritten = true
+  }
+
   /** The write has settled. Only the first call counts. */
   leave(mayBeApplied: boolean): void {
     const place = this.#line.indexOf(this)
     if (place < 0) return
-    for (const earlier of this.#line.slice(0, place)) earlier.isOverwritten ||= mayBeApplied
+    if (mayBeApplied) this.overwriteEarlier()
     this.#line.splice(place, 1)
     if (!this.#line.length) this.#onEmpty()
     this.moved(undefined)

@@ -53,6 +53,15 @@ describe.each(TRANSPORTS)('with %s', (transport) => {
         }
       })
 
+    it('a POST that follows a failure at once goes to the drained host if all others have crashed', async () => {
+      for (const seed of SEEDS) {
+        const { world, glbp } = await afterDeploy(seed, weights)
+        for (const host of ['http://g1', 'http://g2']) world.hosts.set(host, 'down')
+        await Promise.allSettled([request(glbp, transport, { method: 'POST' }), world.pass(2)])
+        expect((await Promise.all([request(glbp, transport, { method: 'POST' }), world.pass(3000)]))[0]).toBe(200)
+      }
+    })
+
     it.each(['down', { status: 502 }] as const)('a read still reaches the drained host when all others have crashed with %j', async (fault) => {
       for (const seed of SEEDS) {
         const { world, glbp, sentTo } = await afterDeploy(seed, weights)

@@ -139,6 +139,14 @@ describe.each(TRANSPORTS)('with %s', (transport) => {
     })
   })
 
+  it('a save is not retried after a later one with a key may have been applied, since that one would only be replayed', async () => {
+    const { home, serve, save, stored, results } = await editor(transport, { idempotencyKey: true })
+    serve(home, { status: 502, ms: 50 }, { status: 502, ms: 40 })
+    await save('older', 10)
+    await save('newer', 2000, { method: 'PATCH' })
+    expect([stored, results]).toEqual([['newer'], { older: 502, newer: 200 }])
+  })
+
   it('two saves that a crash has failed are both retried', async () => {
     const { home, serve, save, results } = await editor(transport)
     serve(home, { status: 502, ms: 50 }, { status: 502, ms: 40 })

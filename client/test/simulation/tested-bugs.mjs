@@ -108,7 +108,7 @@ export const TESTED_BUGS = {
   poolForOrigin: { file: 'choice/sessions.ts', right: ' && !isListedOrigin', wrong: '', tests: ['start/warm-start', 'for a pool'] },
   repeatedCheck: { file: 'request/credentials.ts', right: 'this.#proven.has(member) || ', wrong: '', tests: ['start/warm-start', 'repeated check'] },
   saveOvertakes: { file: 'rules/write-order.ts', right: 'other.gateway !== gateway || ', wrong: '', tests: ['rules/write-order', 'hang of 6 s'] },
-  saveUndone: { file: 'rules/write-order.ts', right: 'isOverwritten ||= mayBeApplied', wrong: 'isOverwritten = false', tests: ['rules/write-order', 'older one fails'] },
+  saveUndone: { file: 'rules/write-order.ts', right: 'if (mayBeApplied) ', wrong: 'if (false) ', tests: ['rules/write-order', 'older one fails'] },
   burstSerialized: { file: 'choice/choose.ts', right: 'if (preceding) ', wrong: 'if (false) ', tests: ['rules/write-order', 'healthy burst'] },
   refusedWriteIsCurrent: { file: 'rules/written.ts', right: 'status < 400 ||', wrong: 'true ||', tests: ['rules/written', 'has been refused'] },
   drainInStall: { file: 'choice/ranking.ts', right: 'this.#avoidsDrain && ', wrong: 'false && ', tests: ['choice/drains', 'a stall'] },

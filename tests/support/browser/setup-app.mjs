@@ -100,19 +100,21 @@ const BUNDLERS = {
     writeFileSync(join(root, 'index.html'), pageWith(head, '<script type="module" src="/main.js"></script>'));
     await runVite(root, { base, build: { outDir } });
   },
-  async webpack({ root, base, outDir, head }) {
+  'webpack-module': (settings) => BUNDLERS.webpack(settings, true),
+  async webpack({ root, base, outDir, head }, isModule = false) {
     const { default: webpack } = await import('webpack');
     const stats = await promisify(webpack)({
       mode: 'production',
       context: root,
       entry: './main.js',
-      output: { path: outDir, publicPath: base, filename: 'assets/[name].js' },
+      output: { path: outDir, publicPath: base, filename: 'assets/[name].js', module: isModule },
+      experiments: { outputModule: isModule },
       optimization: { minimize: false }, // takes most of a build's time
       performance: false,
       plugins: [new webpack.DefinePlugin(VUE_FLAGS)],
     });
     assert.ok(!stats.hasErrors() && !stats.hasWarnings(), stats.toString('errors-warnings'));
-    writeFileSync(join(outDir, 'index.html'), pageWith(head, `<script defer src="${base}assets/main.js"></script>`));
+    writeFileSync(join(outDir, 'index.html'), pageWith(head, `<script ${isModule ? 'type="module"' : 'defer'} src="${base}assets/main.js"></script>`));
   },
 };
 
@@ -121,7 +123,7 @@ const BUNDLERS = {
  * @param {object} site
  * @param {string} name
  * @param {Record<string, string>} files
- * @param {{ head?: string, bundler?: 'vite' | 'webpack' }} [options]
+ * @param {{ head?: string, bundler?: 'vite' | 'webpack' | 'webpack-module' }} [options]
  * @returns {Promise<string>}
  */
 export async function buildApp(site, name, files, { head = '', bundler = 'vite' } = {}) {

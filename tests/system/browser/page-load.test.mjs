@@ -166,7 +166,9 @@ siteTest('a read after a write is never stale, in the same page and in the next'
 
 for (const [fault, state] of Object.entries({ missing: 'missing', html: 'replaced by the HTML', hangs: 'hanging' }))
   siteTest(`with the client's file ${state}, a lazy app works at its origin, and fails over once the file is back`, async (shop) => {
-    for (const app of await shop.buildAll([...LAZY_KINDS, { ...LAZY_KINDS[0], bundler: 'webpack' }])) {
+    // Firefox never repeats a failed import, and only webpack's own import can use a chunk of its `output.module`.
+    const bundlers = ENGINE === 'chromium' && fault === 'missing' ? ['webpack', 'webpack-module'] : ['webpack'];
+    for (const app of await shop.buildAll([...LAZY_KINDS, ...bundlers.map((bundler) => ({ ...LAZY_KINDS[0], bundler }))])) {
       shop.server.fault = fault;
       const requests = ['GET', 'POST', 'GET', 'POST'].map((method) => shop.request(method));
       assertServed(await shop.load(app, requests), app.name);

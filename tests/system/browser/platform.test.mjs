@@ -82,6 +82,28 @@ siteTest('a GET after a PUT and a reload is not served from an outdated cache', 
   assert.equal(new Set(site.calls.map(({ gateway }) => gateway)).size, 1);
 });
 
+siteTest("a logout clears the page's storage before the app gets its response", {}, async (site) => {
+  site.api = ({ url, response }) => {
+    const value = url.endsWith('cookies') ? '"cookies"' : '"storage"';
+    response.writeHead(200, { 'Clear-Site-Data': value, 'GLBP-Clear-Site-Data': value, 'Access-Control-Expose-Headers': 'GLBP-Clear-Site-Data' }).end('{}');
+  };
+  const home = await site.open();
+  const logOut = (withClient, url, init = {}) => tab.evaluate(async (...given) => {
+    for (const storage of [localStorage, sessionStorage]) storage.setItem('token', 'secret');
+    await (given[0] ? window.glbp.fetch : fetch)(given[1], given[2]);
+    return [localStorage, sessionStorage].map((storage) => storage.getItem('token'));
+  }, withClient, url, { method: 'POST', ...init });
+
+  assert.deepEqual(await logOut(true, '/api/logout'), [null, null]);
+  assert.equal(site.calls.at(-1).gateway, home);
+  // The browser is the control for the rest, and only Chromium is known to follow the standard in each case.
+  if (ENGINE !== 'chromium') return;
+  await logOut(false, '/api/logout');
+  await until('the control: the browser clears localStorage', () => tab.evaluate(() => localStorage.getItem('token') === null));
+  for (const call of [['/api/cookies'], [`${home}/api/logout`], ['/api/logout', { credentials: 'omit' }]])
+    for (const withClient of [false, true]) assert.deepEqual(await logOut(withClient, ...call), ['secret', 'secret'], `${call[0]} with the client: ${withClient}`);
+});
+
 /** Runs in the page. */
 async function useSocket(url) {
   const socket = url ? new WebSocket(url, 'chat') : await window.glbp.socket('/live', 'chat');
