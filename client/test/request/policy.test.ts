@@ -57,10 +57,10 @@ describe('retries', () => {
     expect(await send(init, 2000)).toMatchObject({ to: { length: attempts }, outcome: status })
   })
 
-  it.each([504, 400])('a PUT whose retry gets %i ends with that response', async (status) => {
+  it.each<[GlbpInit, number]>([[{ method: 'PUT' }, 504], [KEYED, 400]])('%j whose retry gets %i ends with that response', async (init, status) => {
     const { home, respond, send } = await open()
     respond((url) => ({ status: url === home ? 502 : status }))
-    expect(await send({ method: 'PUT' }, 2000)).toMatchObject({ to: { length: 2 }, outcome: status })
+    expect(await send(init, 2000)).toMatchObject({ to: { length: 2 }, outcome: status })
   })
 
   it('a keyed write whose retry keeps getting 409 is repeated for 10 s', async () => {
