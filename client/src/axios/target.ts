@@ -8,7 +8,10 @@ import { bare } from './transport.js'
 export const givenUrl = (config: AxiosRequestConfig): string =>
   bare().getUri({ ...config, url: String(config.url ?? ''), baseURL: String(config.baseURL || ''), params: undefined })
 
-/** The same with the query, and resolved against the page. */
+/** Whether `baseURL` has a part in the URL. */
+export const usesBase = (config: AxiosRequestConfig): boolean => givenUrl(config) !== String(config.url ?? '')
+
+/** `givenUrl` with the query, and resolved against the page. */
 export function fullUrl(config: AxiosRequestConfig): string {
   const given = givenUrl(config)
   const query = serializeParams(config)

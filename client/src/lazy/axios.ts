@@ -5,7 +5,7 @@ import { followCancel } from '../axios/cancel.js'
 import type { GlbpAdapterOptions } from '../axios/index.js'
 import { plainAdapter } from '../axios/plain.js'
 import { credentialsOf } from '../axios/request.js'
-import { fullUrl, givenUrl } from '../axios/target.js'
+import { fullUrl, givenUrl, usesBase } from '../axios/target.js'
 import { defaultAdapter } from '../axios/transport.js'
 import { copyBody } from '../rules/body.js'
 import { credentialsFor } from '../rules/credentials.js'
@@ -54,7 +54,7 @@ export function glbpAdapter(glbp: Glbp, { adapter }: GlbpAdapterOptions = {}): A
       body: config.data,
       signal: cancellation.signal,
       keepalive: config.fetchOptions?.keepalive as boolean | undefined,
-      namesGateway: !options.apiPaths && givenUrl(config) !== String(config.url ?? ''),
+      isOwnCall: usesBase(config),
       timeout: config.timeout,
       file,
       sendPlain: () => plain(config),

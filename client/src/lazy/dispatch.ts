@@ -7,7 +7,7 @@ import type { Handover } from '../rules/handover.js'
 import { isWrite } from '../rules/kind.js'
 import { mayBeApplied } from '../rules/outcome.js'
 import { givenLimitMs, ownLimitMs } from '../rules/time-limit.js'
-import { overwrittenError, type Turn, type WriteOrder } from '../rules/write-order.js'
+import type { Turn, WriteOrder } from '../rules/write-order.js'
 import { noteWritten } from '../rules/written.js'
 import { isFreeRead } from '../start/conditions.js'
 import { TIMEOUT_MIN_MS } from '../start/timeout.js'
@@ -16,6 +16,9 @@ import type { GlbpInit, GlbpOptions } from '../types.js'
 import { baseOf } from '../url.js'
 import type { Download } from './download.js'
 import { atMost, type Loader } from './loader.js'
+
+/** No probe watches a write that has left without the client, so later ones wait for it no longer than at a hung BFF. */
+const TURN_MAX_MS = 75_000
 
 /** How a request for the API is sent without the client. */
 export interface Alone {
@@ -35,8 +38,8 @@ export interface EarlyRequest<T> {
   body: unknown
   signal: AbortSignal | null | undefined
   keepalive: boolean | undefined
-  /** The client would reject a third party's URL in this place, so any URL is a gateway's. */
-  namesGateway: boolean
+  /** See `isForApi`. */
+  isOwnCall: boolean
   /** The setting of axios. */
   timeout?: unknown
   /** What it needs besides the client. */
@@ -66,10 +69,10 @@ const closing = (): Promise<unknown> =>
   new Promise((resolve) => (globalThis.document?.hidden === false ? document.addEventListener('visibilitychange', resolve, { once: true }) : resolve(true)))
 
 /** Resolves when a write may leave for this gateway. */
-async function inTurn(turn: Turn, gateway: string, limitMs: () => number, ends: Promise<unknown>[]): Promise<void> {
+async function inTurn(turn: Turn, gateway: string, limitMs: () => number, aborted: Promise<unknown>): Promise<void> {
   for (let hasEnded: unknown; !hasEnded && turn.waitMs(gateway) > 0 && limitMs() > 0;) {
     const changed = new Promise<void>((resolve) => (turn.onChange = resolve))
-    hasEnded = await atMost(Math.min(turn.waitMs(gateway), limitMs(), TIMER_MAX_MS), Promise.race([changed, ...ends]))
+    hasEnded = await atMost(Math.min(turn.waitMs(gateway), limitMs(), TIMER_MAX_MS), Promise.race([changed, aborted]))
   }
 }
 
@@ -101,13 +104,15 @@ async function dispatch<T extends { status: number }>(context: Context, request:
   const isFirstAttempt = readsAtOrigin && isOwn && !isUpload(sized(body)) && !(glbp?.fetch ?? options.env?.fetch) && timeoutMs >= TIMEOUT_MIN_MS && isFreeRead(method, glbp)
   const waitsForClient = keepalive ? !isOriginAllowed : !isFirstAttempt
   if (waitsForClient || (url && turn?.waitMs(url.origin))) {
-    const ends = keepalive ? [aborted, closing()] : [aborted]
-    if (waitsForClient) await waitForClient(...ends)
-    if (url && turn) await inTurn(turn, url.origin, () => (loader.hasArrived(file) ? 0 : patienceMs()), ends)
-    if (url && !isOwn && loader.hasArrived(file)) await Promise.race([context.learn(url.origin), ...ends])
+    const hurried = new Promise((resolve) => {
+      if (turn) turn.onChange = () => turn.isHurried && resolve(true)
+      if (keepalive) void closing().then(() => resolve(turn?.hurry()))
+    })
+    if (waitsForClient) await waitForClient(hurried)
+    if (url && turn) await inTurn(turn, url.origin, () => (loader.hasArrived(file) ? 0 : patienceMs()), aborted)
+    if (url && !isOwn && loader.hasArrived(file)) await Promise.race([context.learn(url.origin), aborted, hurried])
     if (signal?.aborted) throw abortReason(signal)
     if (loader.hasArrived(file)) return handOver()
-    if (turn?.isOverwritten) throw overwrittenError()
   }
 
   const noteWrite = (status?: number): void => url && (isWrite(method, glbp) ? noteWritten(browserOf(options), resourceOf(url.href), url.origin, status) : undefined)
@@ -125,6 +130,7 @@ async function dispatch<T extends { status: number }>(context: Context, request:
     turn?.leave(mayBeApplied({ status }))
     return !status || status >= 500
   })
+  if (turn) void atMost(TURN_MAX_MS, hasFailed).then(() => turn.leave(true))
   const needsClient = hasFailed.then((yes) => {
     if (!yes || signal?.aborted) return false
     loader.retry()
@@ -143,7 +149,7 @@ async function dispatch<T extends { status: number }>(context: Context, request:
 
 export const createDispatch = (context: Context): Dispatch => async (request) => {
   const url = baseOf(globalThis) ? resolved(request.url) : undefined
-  if (url && !request.namesGateway && !isForApi(url.href, context.options)) return request.sendPlain()
+  if (url && !isForApi(url.href, context.options, request.isOwnCall)) return request.sendPlain()
   const turn = url && context.writeOrder.join(resourceOf(url.href), request.method, request.glbp)
   try {
     return await dispatch(context, request, url, turn)

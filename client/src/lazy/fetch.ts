@@ -43,7 +43,7 @@ export async function fetchEarly(given: Target, givenInit: GlbpInit | undefined,
       url, method, glbp, signal,
       keepalive: option('keepalive'),
       body: source || init.body,
-      namesGateway: !options.apiPaths && !mayBeGlobal,
+      isOwnCall: !mayBeGlobal,
       sendPlain: () => plain(input, init),
       sendAlone({ attempt, limitMs, isOwn }) {
         const record: typeof alone = (alone = {})

@@ -64,19 +64,18 @@ export class Quarantine {
    * While the agents are down, the old pool is the best that the client has. Polls also fail on a device that has no network, so a
    * quarantine ends only if some host responds. Until one does, the old pool would be of no use either.
    * @param lateResponses resolves when all requests of the failed polls have ended.
+   * @param doesAnyHostRespond after a response, it resolves only when the agents have had another poll.
    * @returns whether this failure has ended the quarantine.
    */
   async pollFailed(lateResponses: Promise<unknown>, doesAnyHostRespond: () => Promise<boolean>): Promise<boolean> {
     const outage = (this.#outage = this.#currentOutage ?? { polls: 0, at: 0, isCertain: false })
     outage.at = this.#wall()
     if (++outage.polls < FAILED_POLLS) return false
-    const wasCutOff = outage.isCutOff
     await lateResponses
     if (this.isActive && outage === this.#outage) {
       outage.isCutOff = !(await (outage.probes ??= doesAnyHostRespond()))
       outage.probes = undefined
-      // If the network has only just returned, the agents get another poll.
-      if (outage.isCutOff || wasCutOff) return false
+      if (outage.isCutOff) return false
     }
     const wasActive = this.isActive
     outage.isCertain = true

@@ -6,9 +6,9 @@ import { isSafe } from './kind.js'
 import { revalidationAfterWrite, type Browser } from './written.js'
 
 /** `target` resolved against the page. Undefined if it is invalid, as a path is on a server. */
-export function resolved(target: string): URL | undefined {
+export function resolved(target: string, base = baseOf(globalThis)): URL | undefined {
   try {
-    return new URL(target, baseOf(globalThis))
+    return new URL(target, base)
   } catch {
     return undefined
   }
@@ -31,9 +31,12 @@ function firstPool(options: GlbpOptions): Partial<Pool> | undefined {
 /**
  * Whether a request is for the API, as far as that is known without asking an agent. `destinationOf` decides it with the client's gateways.
  * An agent's origin counts as a gateway's, because one proxy usually serves both.
+ * @param isOwnCall the URL comes from axios's `baseURL`, or from a `glbp.fetch` that is not the global one. Without `apiPaths`, the client
+ * would reject a third party's URL there.
  */
-export function isForApi(target: string, options: GlbpOptions): boolean {
+export function isForApi(target: string, options: GlbpOptions, isOwnCall: boolean): boolean {
   const { agents = [], apiPaths, gateways = [] } = options
+  if (isOwnCall && !apiPaths) return true
   const url = resolved(target)
   // On a server, only the app's own `fetch` can resolve a path.
   if (!url) return isApiPath(target, apiPaths)
@@ -44,7 +47,7 @@ export function isForApi(target: string, options: GlbpOptions): boolean {
 
 /** The path and query, which name the same resource at every gateway. */
 export function resourceOf(url: string): string {
-  const { pathname, search } = new URL(url, 'http://gateway')
+  const { pathname, search } = resolved(url, 'http://gateway') ?? { pathname: url, search: '' }
   return pathname + search
 }
 

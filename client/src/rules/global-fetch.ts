@@ -9,6 +9,9 @@ interface Sending {
   isSending: boolean
 }
 
+/** An option of `fetch` that marks an attempt of the axios adapter. axios calls the global `fetch` later, and with a signal of its own. */
+export const ATTEMPT = 'glbpAttempt'
+
 function passOn(state: Sending, send: typeof fetch, input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
   state.isSending = true
   try {
@@ -80,7 +83,7 @@ export class GlobalFetch {
   isEcho(input: unknown, init?: RequestInit): boolean {
     // Clients send absolute URLs only. A path comes from a wrapper that makes a request of its own.
     if (typeof input === 'string' && input.startsWith('/')) return false
-    return this.#isSending || (!!init?.signal && this.#outgoing.signals.has(init.signal))
+    return this.#isSending || ATTEMPT in Object(init) || (!!init?.signal && this.#outgoing.signals.has(init.signal))
   }
 
   get #isSending(): boolean {
@@ -111,7 +114,7 @@ export function plainFetch(own: typeof fetch | undefined): PlainFetch {
   const state = { isSending: false }
   let loops = false
 
-  const isEcho: PlainFetch['isEcho'] = (init) => state.isSending || mark in Object(init)
+  const isEcho: PlainFetch['isEcho'] = (init) => state.isSending || mark in Object(init) || ATTEMPT in Object(init)
   const send: Glbp['fetch'] = (...call) => {
     const [input, init] = call
     loops ||= isEcho(init) || globalThis.fetch === send

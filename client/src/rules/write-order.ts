@@ -1,5 +1,4 @@
 // Keeps a PUT, PATCH or DELETE from being applied after a later one of the same URL. docs/internals/client-internals.md has the reasons.
-import { GlbpError } from '../error.js'
 import type { GlbpInit } from '../types.js'
 import { isWrite } from './kind.js'
 
@@ -7,9 +6,6 @@ import { isWrite } from './kind.js'
 const DELAYED_MS = 50
 /** The longest lead that is restored. It lets a backlog drain although the app keeps writing. */
 const LEAD_MAX_MS = 1000
-
-/** For a write that a `keepalive` write of a closing page has overtaken. */
-export const overwrittenError = (): GlbpError => new GlbpError('the request was not sent, because a later write of its URL has left first', [])
 
 /** The place of one write among the unsettled writes of its URL. */
 export class Turn {
@@ -19,6 +15,8 @@ export class Turn {
   isOverwritten = false
   /** Is called when the write may have less to wait for. */
   onChange: (() => void) | undefined
+  /** It, or a later write, has to leave now, because the page may be closing. */
+  isHurried = false
   readonly #line: Turn[]
   readonly #now: () => number
   readonly #onEmpty: () => void
@@ -47,12 +45,20 @@ export class Turn {
   waitMs(gateway: string): number {
     const place = this.#line.indexOf(this)
     if (this.isOverwritten) return 0
+    if (this.isHurried && !this.#attempts) return this.#line.slice(0, place).some((other) => !other.#attempts) ? Infinity : 0
     return this.#line.reduce((ms, other, index) => {
       if (index >= place) return index > place && other.gateway ? Infinity : ms
       if (other.gateway !== gateway || other.#attempts > 1) return Infinity
       const leadMs = other.#sentAt - other.#calledAt < DELAYED_MS ? 0 : Math.min(this.#calledAt - other.#calledAt, LEAD_MAX_MS)
       return Math.max(ms, other.#sentAt + leadMs - this.#now())
     }, 0)
+  }
+
+  /** This write and the earlier ones wait for nothing any more, and only leave in their order. */
+  hurry(): void {
+    if (this.isHurried) return
+    for (const turn of this.#line.slice(0, this.#line.indexOf(this) + 1)) turn.isHurried = true
+    this.moved(this.gateway)
   }
 
   sent(gateway: string): void {
@@ -64,8 +70,10 @@ export class Turn {
   /** @param gateway where an attempt is in flight now, if anywhere. */
   moved(gateway: string | undefined): void {
     this.gateway = gateway
-    // The other writes that wait are behind that one.
-    void Promise.resolve().then(() => this.#line.find((other) => !other.gateway)?.onChange?.())
+    void Promise.resolve().then(() => {
+      // Unless they are hurried, the other writes that wait are behind the first.
+      for (const [index, turn] of this.#line.filter((other) => !other.gateway).entries()) if (!index || turn.isHurried) turn.onChange?.()
+    })
   }
 
   /** The write may have been applied, and will not be applied again. So no earlier one may follow it. */

@@ -7,7 +7,7 @@ import type { Env, GlbpOptions } from '../types.js'
  * Holds a list, the latest write first. An entry has the hash of a URL, the time of its write in Unix ms, and the hashes of the
  * gateways. All clients of an origin share it, as they share the cache.
  */
-const KEY = 'glbp written'
+export const WRITTEN_KEY = 'glbp written'
 const URLS_MAX = 50
 
 /** Stands for the cache mode `no-cache`. */
@@ -21,8 +21,8 @@ export interface Browser {
 /** A URL may contain a secret, so only its hash is stored. */
 export const hashOf = (url: string): number => [...url].reduce((hash, character) => Math.imul(hash ^ character.charCodeAt(0), 16_777_619), 1)
 
-const keyOf = ({ options }: Browser): string | false => options.storageKey !== false && KEY
-const load = (browser: Browser): number[][] => readItem(browser.env, keyOf(browser))?.split(',').map((entry) => entry.split(' ').map(Number)) ?? []
+const keyOf = ({ options }: Browser): string | false => options.storageKey !== false && WRITTEN_KEY
+const entriesOf = (browser: Browser): number[][] => readItem(browser.env, keyOf(browser))?.split(',').map((entry) => entry.split(' ').map(Number)) ?? []
 const store = (browser: Browser, entries: number[][]): void => writeItem(browser.env, keyOf(browser), entries.map((entry) => entry.join(' ')).join())
 
 /**
@@ -31,7 +31,7 @@ const store = (browser: Browser, entries: number[][]): void => writeItem(browser
  */
 export function noteWritten(browser: Browser, resource: string, gateway: string, status = 500): void {
   const [hash, own] = [hashOf(resource), hashOf(gateway)]
-  const entries = load(browser)
+  const entries = entriesOf(browser)
   const isCurrent = status < 400 || (entries.find(([other]) => other === hash)?.includes(own, 2) ?? true)
   const entry = [hash, Math.round(browser.env.wall()), ...(isCurrent ? [own] : [])]
   store(browser, [entry, ...entries.filter(([other]) => other !== hash)].slice(0, URLS_MAX))
@@ -43,10 +43,10 @@ export function noteWritten(browser: Browser, resource: string, gateway: string,
  */
 export function revalidationAfterWrite(browser: Browser, resource: string, gateway: string): ((status: number) => void) | undefined {
   const [hash, own] = [hashOf(resource), hashOf(gateway)]
-  const written = load(browser).find(([other]) => other === hash)
+  const written = entriesOf(browser).find(([other]) => other === hash)
   if (!written || written.includes(own, 2)) return undefined
   return (status) => {
-    const entries = load(browser)
+    const entries = entriesOf(browser)
     const entry = entries.find(([other, at]) => other === hash && at === written[1])
     // An error may leave the old response in the cache, and a further write may have outdated the new one.
     if (status !== 200 || !entry || entry.includes(own, 2)) return

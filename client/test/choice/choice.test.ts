@@ -143,14 +143,14 @@ it('picks reuse the order of the gateways', () => {
   expect(choice.ranking.ranked()).toBe(order)
 })
 
-it('properties: there is always a pick; those without weight come after the well, then those that fail, the dead at last', async () => {
+it('properties: there is always a pick; those in doubt come after the healthy, then the drained, the dead at last', async () => {
   const one = fc.record({
     weight: fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 65_535 })), failures: fc.nat(2), lost: fc.boolean(),
   })
   await fc.assert(fc.property(fc.array(one, { minLength: 1, maxLength: 16 }), fc.nat(), (states, seed) => {
     const { home, registry } = setUp(pool({ weights: states.map(({ weight }) => weight) }), seed)
     registry.list.forEach((health, k) => Object.assign(health, { suspected: states[k]!.failures > 0, health: states[k]!.lost ? 'dead' : 'healthy' }))
-    const place = ({ weight, failures, lost }: (typeof states)[0]) => (lost ? 4 : failures ? 2 : 0) + (weight ? 0 : 1)
+    const place = ({ weight, failures, lost }: (typeof states)[0]) => (lost ? 4 + (weight ? 0 : 1) : (weight ? 0 : 2) + (failures ? 1 : 0))
     const picked = registry.list.findIndex(({ url }) => url === home())
     expect(place(states[picked]!)).toBe(Math.min(...states.map(place)))
   }), { numRuns: 300 })

@@ -145,7 +145,7 @@ describe.each(RETURNS)('%s', (how) => {
     }
   })
 
-  it.each([['down', 4000], ['stall', 12_500]] as const)('uses the old pool if the agent is %s, within %i ms', async (fault, ms) => {
+  it.each([['down', 4000], ['stall', 14_500]] as const)('uses the old pool if the agent is %s, within %i ms', async (fault, ms) => {
     const user = await User.after(1)
     user.world.hosts.set(AGENT, fault)
     user.comeBack(how)
@@ -236,7 +236,7 @@ it.each([[500, 3000], [6000, 30]])('a device that wakes without a network for %i
 })
 
 describe.each<GlbpOptions>([{}, { gateways: [STATIC] }, { gateways: ['/'] }])('with %j', (options) => {
-  it.each([['down', 8000], ['down', 30_000], ['stall', 30_000]] as const)('a laptop whose network is %s for %i ms after waking sends no token to staging', async (fault, ms) => {
+  it.each([['down', 8000], ['down', 30_000], ['stall', 9000], ['stall', 30_000]] as const)('a laptop whose network is %s for %i ms after waking sends no token to staging', async (fault, ms) => {
     for (const seed of SEEDS) {
       const user = await User.after(seed, options)
       for (const host of [...user.world.hosts.keys(), 'http://page']) user.world.hosts.set(host, fault)
@@ -271,7 +271,7 @@ describe.each(TRANSPORTS)("with %s, after ten hidden minutes in which the origin
   it.each(['down', 'stall'] as const)('a POST is served by the old pool if they are %s', async (fault) => {
     for (const seed of SEEDS) {
       const user = await afterLoss(fault, seed)
-      expect([await user.send(POST, 17_000, transport), user.sentTo.length]).toEqual([200, 1])
+      expect([await user.send(POST, 19_000, transport), user.sentTo.length]).toEqual([200, 1])
     }
   })
 
@@ -326,7 +326,7 @@ it('a second window stops waiting for silent agents as soon as the first', async
   await user.world.pass(1000)
   for (const host of agents) user.world.hosts.set(host, 'stall')
   user.comeBack('a tab whose device has slept')
-  expect(await user.send(POST, 13_000)).toBe(200)
+  expect(await user.send(POST, 15_000)).toBe(200)
 })
 
 it.each<[string, string[]]>([

@@ -24,7 +24,7 @@ describe.each(TRANSPORTS)('with %s', (transport) => {
     const { redirectsTo, omitsCookies, isSecureContext = true } = rest
     const names: string[] = []
     const { page, window } = fakePage('https://page', 'https:')
-    Object.assign(window, { isSecureContext }, ...['localStorage', 'sessionStorage'].map((name) => ({ [name]: { clear: () => names.push(name) } })))
+    Object.assign(window, { isSecureContext }, ...['localStorage', 'sessionStorage'].map((name) => ({ [name]: { getItem: () => null, clear: () => names.push(name) } })))
     vi.stubGlobal('location', window.location)
     const respond = () => Promise.resolve(Object.defineProperties(new Response(null, { status, headers: { 'GLBP-Clear-Site-Data': value } }),
       redirectsTo ? { redirected: { value: true }, url: { value: redirectsTo } } : {}))
@@ -47,4 +47,16 @@ describe.each(TRANSPORTS)('with %s', (transport) => {
   ])('%j leaves it to the browser', async (logout) => {
     expect(await cleared(logout)).toEqual([])
   })
+})
+
+it("a login that clears the storage keeps the record of the session's gateway", async () => {
+  const items = new Map([['token', 'old'], ['shop holder', 'https://g2']])
+  const localStorage = { getItem: (key: string) => items.get(key) ?? null, setItem: (key: string, text: string) => void items.set(key, text), clear: () => items.clear() }
+  const { page, window } = fakePage('https://page', 'https:')
+  Object.assign(window, { localStorage })
+  const fetch = () => Promise.resolve(new Response(null, { headers: { 'GLBP-Clear-Site-Data': '"storage"' } }))
+  const glbp = createGlbp({ gateways: ['https://g1', 'https://g2'], credentials: 'include', sharedSessions: false, storageKey: 'shop', env: { page, fetch, storage: () => localStorage } })
+  await glbp.fetch('/api/login', { method: 'POST' })
+  glbp.stop()
+  expect([items.has('token'), items.get('shop holder')]).toEqual([false, 'https://g2'])
 })

@@ -1,7 +1,7 @@
 // @vitest-environment happy-dom
 // The same requests through every entry and state of the client, with fetch and with axios. Each intended difference is named here.
 import axios, { type AxiosError, type AxiosRequestConfig } from 'axios'
-import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { glbpAdapter } from '../../src/axios/index.js'
 import { createGlbp, isGlbpError, type Glbp, type GlbpInit, type GlbpOptions } from '../../src/index.js'
 import { lazyPage, ORIGIN, type LazyPage } from '../support/lazy-page.js'
@@ -107,6 +107,15 @@ describe.each(ENTRIES)('%s', (entry) => {
   })
 })
 
+it("the retry of axios's fetch adapter does not wait for itself behind the global fetch", async () => {
+  const { glbp } = open('ordinary')
+  await page.world.pass(10_000)
+  page.world.hosts.set(glbp.pick().url, { status: 503 })
+  globalThis.fetch = glbp.fetch
+  const { value } = await page.settle(axios.put('/api', 'draft', { adapter: glbpAdapter(glbp), fetchOptions: {} }))
+  expect([value?.status, attempts().length]).toEqual([200, 2])
+})
+
 describe('before the lazy client has arrived', () => {
   it.each(['lazy', 'lazy with a missing file'] as const)('%s: a first visit calls a gateway that only the agents know, with credentials', async (entry) => {
     const { value } = await page.settle(open(entry).glbp.fetch('http://g2/api'))
@@ -146,6 +155,14 @@ describe('before the lazy client has arrived', () => {
       const send = sendWith(open('lazy').glbp, page)
       await page.settle(Promise.all([send('/api', { method: 'PUT', body: 'older' }), send('/api', { method: 'PUT', body: 'newer', keepalive: true })]))
       expect(drafts()).toEqual(['older', 'newer'])
+    })
+
+    it("a hidden page's keepalive save takes the one that waits along", async () => {
+      const send = sendWith(open('lazy').glbp, page)
+      const older = send('/api', { method: 'PATCH', body: 'older' })
+      vi.spyOn(document, 'hidden', 'get').mockReturnValue(true)
+      const { value, ms } = await page.settle(Promise.all([older, send('/api', { method: 'PATCH', body: 'newer', keepalive: true })]))
+      expect([value, ms, drafts()]).toEqual([[200, 200], 2, ['older', 'newer']])
     })
 
     it('a burst of saves without the client takes no longer than one', async () => {

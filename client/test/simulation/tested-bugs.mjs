@@ -112,7 +112,7 @@ export const TESTED_BUGS = {
   burstSerialized: { file: 'choice/choose.ts', right: 'if (preceding) ', wrong: 'if (false) ', tests: ['rules/write-order', 'healthy burst'] },
   refusedWriteIsCurrent: { file: 'rules/written.ts', right: 'status < 400 ||', wrong: 'true ||', tests: ['rules/written', 'has been refused'] },
   drainInStall: { file: 'choice/ranking.ts', right: 'this.#avoidsDrain && ', wrong: 'false && ', tests: ['choice/drains', 'a stall'] },
-  quarantineWithoutNetwork: { file: 'pool/quarantine.ts', right: 'outage.isCutOff || wasCutOff', wrong: 'false', tests: ['pool/quarantine', 'a laptop'] },
+  quarantineWithoutNetwork: { file: 'pool/quarantine.ts', right: 'if (outage.isCutOff)', wrong: 'if (false)', tests: ['pool/quarantine', 'a laptop'] },
   stopUnstarted: { file: 'client.ts', right: 'this.#starts = Math.max(', wrong: 'if (!this.#starts) return; this.#starts = Math.max(', tests: ['stop', 'ends the probes'] },
 }
 
