@@ -68,11 +68,12 @@ interface Context {
 const closing = (): Promise<unknown> =>
   new Promise((resolve) => (globalThis.document?.hidden === false ? document.addEventListener('visibilitychange', resolve, { once: true }) : resolve(true)))
 
-/** Resolves when a write may leave for this gateway. */
-async function inTurn(turn: Turn, gateway: string, limitMs: () => number, aborted: Promise<unknown>): Promise<void> {
-  for (let hasEnded: unknown; !hasEnded && turn.waitMs(gateway) > 0 && limitMs() > 0;) {
+/** Resolves when a write may leave for this gateway, or the client has arrived. At the end of its patience, it takes the earlier writes along. */
+async function inTurn(turn: Turn, gateway: string, patienceMs: () => number, hasArrived: () => boolean, aborted: Promise<unknown>): Promise<void> {
+  for (let isAborted: unknown; !isAborted && !hasArrived() && turn.waitMs(gateway) > 0;) {
     const changed = new Promise<void>((resolve) => (turn.onChange = resolve))
-    hasEnded = await atMost(Math.min(turn.waitMs(gateway), limitMs(), TIMER_MAX_MS), Promise.race([changed, aborted]))
+    if (patienceMs() <= 0) turn.hurry()
+    isAborted = await atMost(Math.min(turn.waitMs(gateway), turn.isHurried ? Infinity : patienceMs(), TIMER_MAX_MS), Promise.race([changed, aborted]))
   }
 }
 
@@ -109,7 +110,7 @@ async function dispatch<T extends { status: number }>(context: Context, request:
       if (keepalive) void closing().then(() => resolve(turn?.hurry()))
     })
     if (waitsForClient) await waitForClient(hurried)
-    if (url && turn) await inTurn(turn, url.origin, () => (loader.hasArrived(file) ? 0 : patienceMs()), aborted)
+    if (url && turn) await inTurn(turn, url.origin, patienceMs, () => loader.hasArrived(file), aborted)
     if (url && !isOwn && loader.hasArrived(file)) await Promise.race([context.learn(url.origin), aborted, hurried])
     if (signal?.aborted) throw abortReason(signal)
     if (loader.hasArrived(file)) return handOver()

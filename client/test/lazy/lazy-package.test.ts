@@ -43,9 +43,9 @@ describe('an app that Vite builds', () => {
 
   // The limits include Vite's helper for `import()`, which an app with lazy routes has anyway.
   it.each([
-    ['axios', AXIOS, 8450, ['glbp-axios', 'glbp-core']],
-    ['the Vue plugin', VUE, 8750, ['glbp-core']],
-    ['both', AXIOS + VUE, 10_000, ['glbp-axios', 'glbp-core']],
+    ['axios', AXIOS, 8650, ['glbp-axios', 'glbp-core']],
+    ['the Vue plugin', VUE, 8900, ['glbp-core']],
+    ['both', AXIOS + VUE, 10_200, ['glbp-axios', 'glbp-core']],
   ])('with %s, loads little more before its first data', async (_, code, limit, files) => {
     const plain = await bundle(PLAIN)
     const { first, later, bytes } = await bundle(CLIENT + code)

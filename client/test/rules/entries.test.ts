@@ -165,6 +165,12 @@ describe('before the lazy client has arrived', () => {
       expect([value, ms, drafts()]).toEqual([[200, 200], 2, ['older', 'newer']])
     })
 
+    it('a save whose short timeout ends its wait for the client takes the earlier one along', async () => {
+      const send = sendWith(open('lazy with a slow file').glbp, page)
+      await page.settle(Promise.all([send('/api', { method: 'PUT', body: 'older' }), send('/api', { method: 'PUT', body: 'newer', glbp: { timeout: 2000 } })]))
+      expect(drafts()).toEqual(['older', 'newer'])
+    })
+
     it('a burst of saves without the client takes no longer than one', async () => {
       const send = sendWith(open('lazy with a missing file').glbp, page)
       await page.world.pass(1000)
