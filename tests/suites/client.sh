@@ -4,11 +4,11 @@ phase=compute
 jobs=(quick slow crowd types compare comparison)
 ! wants quick || builds=("$preset glbpd") # for test/pool/agent.test.ts
 packages=(openssl)
-! wants compare comparison || packages+=(git)
+! wants slow compare comparison || packages+=(git)
 node_modules=(client)
 slow=(test/gateways/{gaps,latency,probes}.test.ts test/request/{chunks-slow-link,harmless,slow-link}.test.ts
     test/{choice/outliers,lazy/lazy-package,live/live-duplicates,types}.test.ts
-    test/simulation/{lazy,simulation,starts,warnings}.test.mjs)
+    test/simulation/{lazy,outcomes,simulation,starts,warnings}.test.mjs)
 
 compare_with_last_release() {
     local name="no story is worse than in the last release" last

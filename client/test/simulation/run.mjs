@@ -1,6 +1,7 @@
 // Runs a range of seeds and reports every failure, or replays one story. README.md has examples.
 import { check, describeFailure, shrink } from './check.mjs'
 import { loadClient, seeds } from './load.mjs'
+import { outcomeStory } from './outcomes/stories.mjs'
 import { randomStory } from './stories.mjs'
 
 /** Shrinking takes as long as a hundred seeds, so further failures of a rule only get a line. */
@@ -14,10 +15,10 @@ async function replay(createGlbp, story) {
   return violations.length === 0
 }
 
-async function search(createGlbp, range) {
+async function search(createGlbp, storyOf, range) {
   const failures = {}
   for (const seed of range) {
-    const story = randomStory(seed)
+    const story = storyOf(seed)
     const { violations } = await check(createGlbp, story).catch((cause) => {
       throw new Error(`seed ${seed} throws`, { cause })
     })
@@ -33,7 +34,8 @@ async function search(createGlbp, range) {
   return Object.keys(failures).length === 0
 }
 
-const createGlbp = await loadClient({ source: process.env.SOURCE })
-const [story] = process.argv.slice(2)
-const passed = story ? await replay(createGlbp, JSON.parse(story)) : await search(createGlbp, seeds())
+const createGlbp = await loadClient({ source: process.env.SOURCE, withEntries: true })
+const [argument = 'policy'] = process.argv.slice(2)
+const storyOf = { policy: randomStory, outcomes: outcomeStory }[argument]
+const passed = storyOf ? await search(createGlbp, storyOf, seeds()) : await replay(createGlbp, JSON.parse(argument))
 process.exitCode = passed ? 0 : 1
