@@ -1,11 +1,11 @@
 // Page loads with glbp-client/lazy on the site of the setup page, whose name leads to g0. The ordinary entry is the control.
 import { describe, expect, it } from 'vitest'
 import { SITE } from './cluster.mjs'
-import { lazyClient } from './lazy.mjs'
+import { runEntry } from './entries.mjs'
 import { loadClient, seeds } from './load.mjs'
 import { play } from './world.mjs'
 
-const eager = await loadClient({ source: process.env.SOURCE })
+const eager = await loadClient({ source: process.env.SOURCE, withEntries: true })
 const SEEDS = seeds('1-20')
 const SETUP = { origin: SITE, http: 2, proxy: true, roundTripMs: 150, sharedSessions: true, options: { credentials: 'include' } }
 /** By this time, the client and its first pool have arrived. */
@@ -22,6 +22,16 @@ const FAULTS = {
   'drained and broken': [['drain g0', 'api-status g0 500'], []],
   'restarting before the page': [['drain g0', 'wait 3000', 'refuse g0'], ['restore g0']],
   'restarting under the page': [['drain g0'], ['refuse g0']],
+}
+
+/** Stands in for the result of `loadClient`, with the lazy entry. entries.mjs describes `file`. */
+function lazyClient(file = {}) {
+  const entries = new WeakMap()
+  function createGlbp({ env, ...options }) {
+    entries.set(env.page, runEntry(eager.bundles, env, { file }))
+    return entries.get(env.page).createGlbp(options)
+  }
+  return Object.assign(createGlbp, { adapterIn: ({ page }) => entries.get(page).glbpAdapter })
 }
 
 /** Plays a page load for each seed. Half of them are first visits. @returns the requests of those pages. */
@@ -51,7 +61,7 @@ function expectWritesOnce(requests) {
 
 describe.each([['fetch', {}], ['axios', { axios: {} }]])('with %s', { timeout: 0 }, (_, setup) => {
   it.each(Object.entries(FAULTS))("the origin's BFF is %s: reads are served, and no more writes fail than with the ordinary entry", async (_name, fault) => {
-    const requests = await loadPages(lazyClient(eager), setup, fault)
+    const requests = await loadPages(lazyClient(), setup, fault)
     expectWritesOnce(requests)
     expect(requests.some(({ from, tab, attempts: [first] }) => first.isAtSite && first.from === from && from === tab.from)).toBe(true)
     // A broken release responds with 500. A stored pool does not show its drain, so the page's own gateway may be on that host too.
@@ -66,14 +76,14 @@ describe.each([['fetch', {}], ['axios', { axios: {} }]])('with %s', { timeout: 0
     ['just in time', { ms: 9900 }], ['just too late', { ms: 10_100 }],
   ])('the file is %s', (_name, file) => {
     it('and the origin is healthy: everything is served, within 10 s and a few round trips', async () => {
-      const requests = await loadPages(lazyClient(eager, file), setup, FAULTS.healthy)
+      const requests = await loadPages(lazyClient(file), setup, FAULTS.healthy)
       expectWritesOnce(requests)
       expect(names(failed(requests))).toEqual([])
       expect(Math.max(...requests.map(({ from, to }) => to - from))).toBeLessThan(12_000)
     })
 
     it.each(['dead', 'hung'])("and the origin's BFF is %s: no write is applied twice", async (fault) => {
-      const requests = await loadPages(lazyClient(eager, file), setup, FAULTS[fault])
+      const requests = await loadPages(lazyClient(file), setup, FAULTS[fault])
       expectWritesOnce(requests)
       expect(requests.some(({ attempts: [first] }) => first.gatewayState !== 'up')).toBe(true)
     })

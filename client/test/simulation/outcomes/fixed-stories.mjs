@@ -7,8 +7,12 @@ const SETUP = { entry: 'ordinary', origin: SITE, sharedSessions: true, proxy: tr
 
 /** After these steps, the tab uses a gateway of the pool. */
 const visit = ['open A', 'read A start', 'wait 6000', 'save A start', 'await A']
-/** The tab's requests go to g1, until the step `undrain`. */
-const onlyG1 = ['drain g0', 'drain g2', 'wait 9000']
+/** The tab reads its cart at g1, changes it at g2, and reads it at g1 again. */
+const cartDuringDeploy = (...meanwhile) => [
+  'drain g0', 'drain g2', 'wait 1000', ...visit, 'read A cart', 'await A',
+  'undrain g2', 'drain g1', 'wait 9000', 'save A cart', 'await A', ...meanwhile, 'await A',
+  'undrain g1', 'drain g2', 'wait 9000', 'read A cart',
+]
 const autosave = (fault) => [...visit, `${fault} used`, ...Array(6).fill(['save A draft', 'wait 500']).flat(), 'wait 3000']
 
 export const OUTCOME_STORIES = {
@@ -35,8 +39,10 @@ export const OUTCOME_STORIES = {
     breaks: 'orderedOnce', setup: { entry: 'lazy', idempotencyKey: true, axios: {} }, steps: ['open A', 'order A keepalive lost'],
   },
   'a cart that has changed during a drain is new when the page returns to its host': {
-    breaks: 'readSeesWrite',
-    steps: [...onlyG1, ...visit, 'read A cart', 'await A', 'undrain g2', 'drain g1', 'wait 9000', 'save A cart', 'await A', 'undrain g1', 'drain g2', 'wait 9000', 'read A cart'],
+    breaks: 'readSeesWrite', steps: cartDuringDeploy(),
+  },
+  'a cart is new after 49 writes to other URLs': {
+    breaks: 'readSeesWrite', steps: cartDuringDeploy(...Array.from({ length: 49 }, (_, index) => `save A other${index}`)),
   },
   'a cart that has changed at a gateway is new after a rollback': {
     breaks: 'readSeesWrite', steps: ['open A', 'read A cart', 'wait 6000', 'save A cart', 'await A', 'deploy disabled', 'reload A', 'read A cart'],
