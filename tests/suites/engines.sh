@@ -1,6 +1,6 @@
 # The client in Chromium, Firefox and WebKit, over HTTPS and HTTP/2.
 root=yes
-jobs=(chromium firefox webkit network slow-link csp page-load-chromium page-load-firefox)
+jobs=(chromium firefox webkit network slow-link csp outcomes page-load-chromium page-load-firefox)
 builds=(release client)
 ! wants slow-link || builds+=('release glbp-link')
 packages=(chromium dbus-x11 libnss3-tools fonts-dejavu-core iproute2 nftables openssl)
@@ -18,10 +18,8 @@ has_no_link_local_address() {
 run() {
     if [ "$1" = network ]; then
         check "the browsers' network has no link-local address" has_no_link_local_address
-    elif [ "$1" = slow-link ]; then
-        tests/support/browser/isolate node --test --test-reporter=tap tests/system/browser/slow-link.test.mjs
-    elif [ "$1" = csp ]; then
-        tests/support/browser/isolate node --test --test-reporter=tap tests/system/browser/csp.test.mjs
+    elif [[ $1 == slow-link || $1 == csp || $1 == outcomes ]]; then
+        tests/support/browser/isolate node --test --test-reporter=tap "tests/system/browser/$1.test.mjs"
     elif [[ $1 == page-load-* ]]; then
         tests/support/browser/isolate env ENGINE="${1#page-load-}" node --test --test-reporter=tap tests/system/browser/page-load.test.mjs
     else

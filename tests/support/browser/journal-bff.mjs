@@ -73,7 +73,9 @@ function respond(request, response, status) {
 function allowPage(request, response) {
   response.setHeader('Access-Control-Allow-Origin', page).setHeader('Access-Control-Allow-Credentials', 'true');
   if (request.method !== 'OPTIONS') return false;
-  response.writeHead(204, { 'Access-Control-Allow-Headers': 'Authorization, Content-Type', 'Access-Control-Max-Age': 7200 }).end();
+  response.writeHead(204, {
+    'Access-Control-Allow-Methods': 'PUT', 'Access-Control-Allow-Headers': 'Authorization, Content-Type', 'Access-Control-Max-Age': 7200,
+  }).end();
   return true;
 }
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { killAll, Process } from '../cluster/process.mjs';
-import { run } from '../cluster/sh.mjs';
+import { run, sleep } from '../cluster/sh.mjs';
 import { nginxTempPaths, writeNginxFiles } from '../nginx.mjs';
 import { until } from '../wait.mjs';
 import { startPageAgent, startPageServer } from './start-page.mjs';
@@ -197,6 +197,15 @@ class Site {
   async hostInUse(init = {}) {
     const [{ node }] = await this.send([['/api/who', init]]);
     return this.hosts.find(({ name }) => name === node);
+  }
+
+  /** Drops all HTTPS packets for `ms`, as a stall of the user's own link does. The agents and their checks use other ports. */
+  async stallLink(ms) {
+    run('nft', ['-f', '-'], { input: `table ip stall {
+      chain input { type filter hook input priority 0; tcp dport 443 drop; tcp sport 443 drop; }
+    }` });
+    await sleep(ms);
+    run('nft', ['delete', 'table', 'ip', 'stall']);
   }
 
   /** The requests that the BFFs have carried out, in order. */

@@ -1,4 +1,4 @@
-// The HTTPS setup with apps that send requests as soon as they start, for ../page-load.test.mjs.
+// The HTTPS setup with apps that send requests as soon as they start, for ../page-load.test.mjs and ../outcomes.test.mjs.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
