@@ -1,11 +1,13 @@
 // The axios instance `writes` of docs/idempotency.md, which sends an order until it gets a result.
+import { readFileSync } from 'node:fs'
 import { runInThisContext } from 'node:vm'
 import axios from 'axios'
 import { transform } from 'esbuild'
-import { readPage } from '../../../../tests/support/markdown.mjs'
 
-const block = readPage('docs/idempotency.md').section('Send one key for each order').code({ containing: 'function withRetries' })
-const { code } = await transform(block, { loader: 'ts', format: 'iife', globalName: 'page' })
+/** Like that of tests/support/manual.mjs, which needs a Markdown parser that the client lacks. */
+const codeBlock = (name) => readFileSync(new URL('../../../../docs/idempotency.md', import.meta.url), 'utf8').split(` name=${name}\n`)[1].split('```')[0]
+
+const { code } = await transform(codeBlock('orders-client'), { loader: 'ts', format: 'iife', globalName: 'page' })
 const run = runInThisContext(`((require, setTimeout) => { ${code}; return page.writes })`)
 
 /** @param hasKeyOption the client has `idempotencyKey: true`, which replaces the page's first interceptor. */
