@@ -45,11 +45,15 @@ export function* orderedOnce({ applied }) {
   }
 }
 
-/** A read that begins after a successful write to its URL sees that write, in any tab. The stories use the default cache mode, few URLs and a working storage. */
+/**
+ * A read that begins after a successful write to its URL sees that write, in any tab. The stories use the default cache mode, at most 50 URLs,
+ * and a working storage. Exception: a disabled client stores nothing, so a client that is enabled later cannot know of its writes.
+ */
 export function* readSeesWrite(history) {
   const writes = writesOf(history).filter(hasSucceeded)
-  for (const { name, path, version, firstTurn } of history.requests.filter((read) => read.version !== undefined)) {
+  for (const { name, tab, path, version, firstTurn } of history.requests.filter((read) => read.version !== undefined)) {
     for (const write of writes.filter((one) => one.path === path && one.lastTurn < firstTurn)) {
+      if (write.tab.isDisabled && !tab.isDisabled) continue
       const [written] = applicationsOf(history, write)
       if (written?.version > version) yield `${name} gets version ${version}, although ${write.name} had stored version ${written.version}`
     }

@@ -65,6 +65,7 @@ export class Shop extends Tab {
       return
     }
     const client = runEntry(createGlbp.bundles, env, ENTRIES[entry])
+    this.isDisabled = ENTRIES[entry].options?.enabled === false
     this.glbp = client.createGlbp(optionsFor(world))
     this.glbp.on('pool', ({ gateways }) => history.note(`${name} takes the pool ${gateways.map(({ id, state }) => `${id}:${state}`).join(' ')}`))
     this.glbp.on('change', ({ url, health }) => history.note(`${name} finds ${url} ${health}`))
