@@ -4,6 +4,9 @@ import { AGENT_FAULTS, GATEWAY_FAULTS, RECOVERY_MS } from '../history.mjs'
 import { isWarmStart } from '../rules/start.mjs'
 import { ORDERS } from './store.mjs'
 
+/** "An old pool" in docs/client.md. */
+const OLD_POOL_MS = 600_000
+
 const hasSucceeded = ({ status, error }) => status === 200 && !error
 const writesOf = ({ requests }) => requests.filter(({ method }) => method !== 'GET')
 const applicationsOf = ({ applied }, request) => applied.filter((write) => write.request === request)
@@ -63,6 +66,15 @@ export function* readSeesWrite(history) {
 const stateIn = (pool, host) => pool?.gateways.find(({ id }) => id === host)?.state
 
 /**
+ * Whether the tab knew of a drain that is still in effect, both at the app's call and at this attempt. An old pool is no knowledge, since its hosts
+ * may belong to others by now. Nor is a stored pool that no agent has confirmed, if a move would log the user out, because the drain may have ended.
+ */
+function knowsOfDrain(history, { request, host, pool, from }) {
+  const isCurrent = request.polledAt > from - OLD_POOL_MS && (history.setup.sharedSessions || request.polledAt >= request.tab.from)
+  return isCurrent && [request.pool, pool].every((one) => stateIn(one, host) === 'draining') && history.any(['drain'], from, from, host)
+}
+
+/**
  * Whether a gateway is in rotation and works. A fault of the user's own link is no fault of the gateway.
  * A tab learns of a recovery from its next probe, and a hidden tab sends none, so a gateway must have worked for that long.
  */
@@ -80,8 +92,8 @@ export function* drainRespected(history) {
     const { request, host, from } = attempt
     // A device that is offline sends nothing.
     if (history.during(['offline'], from, from).some(({ to }) => to > from)) continue
-    const knows = [request.pool, attempt.pool].every((pool) => stateIn(pool, host) === 'draining') && history.any(['drain'], from, from, host)
-    const other = knows && !isWarmStart(attempt) && history.hosts.find((one) => one !== host && worksInRotation(history, one, attempt))
+    if (!knowsOfDrain(history, attempt) || isWarmStart(attempt)) continue
+    const other = history.hosts.find((one) => one !== host && worksInRotation(history, one, attempt))
     if (other) yield `${request.name} went to ${attempt.isAtSite ? 'the origin on ' : ''}${host}, which the tab knew to be draining, while ${other} worked`
   }
 }

@@ -159,7 +159,7 @@ export class Shop extends Tab {
     const id = history.requests.length
     const request = {
       name: `${method} ${id} of ${this.name}`, tab: this, step, method, path, workMs: flags.includes('slow') ? SLOW_MS : 0,
-      from: clock.now, to: Infinity, firstTurn: history.turn, attempts: [], pool: this.glbp?.pool,
+      from: clock.now, to: Infinity, firstTurn: history.turn, attempts: [], pool: this.glbp?.pool, polledAt: history.polledAt,
     }
     history.requests.push(request)
     const settle = ({ status, etag, error }) => {
