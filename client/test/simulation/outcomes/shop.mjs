@@ -37,7 +37,7 @@ function isInDoubt({ status, error }, { isAborted, tab }) {
 }
 
 /**
- * The flags of a write:
+ * The flags of a write, of which a read can have `slow`:
  * - patch, delete, post: its method, in place of PUT.
  * - keepalive, retry: that option of the request. abort: the app aborts it after 300 ms.
  * - slow: the BFF responds 1.5 s after it has applied it. invalid: the BFF refuses it.
@@ -83,8 +83,8 @@ export class Shop extends Tab {
     void this.#track(this.#send({ method, path: pathOf(document), flags }))
   }
 
-  read(document) {
-    void this.#track(this.#send({ method: 'GET', path: pathOf(document), flags: [] }))
+  read(document, flags) {
+    void this.#track(this.#send({ method: 'GET', path: pathOf(document), flags }))
   }
 
   /** An app with axios and keys uses the manual's loop. In any other, the user repeats an order if the app says that it has not been placed. */

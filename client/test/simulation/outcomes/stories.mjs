@@ -63,12 +63,13 @@ class Author {
     const tab = random.pick(['A', 'A', 'A', 'B'])
     const document = random.pick(DOCUMENTS)
     const autosave = () => times(2 + random.below(3), () => [this.#save(tab, document), ...this.#wait(TYPING_MS)])
-    const read = () => [`read ${tab} ${document}`]
+    const read = () => [['read', tab, document, ...this.#flags({ slow: 0.2 })].join(' ')]
+    const saveAndLeave = () => [...autosave(), `hide ${tab}`, this.#save(tab, document, 'keepalive')]
     const readOwnWrite = () => [...read(), ...this.#wait(TYPING_MS), this.#save(tab, document), `await ${tab} 3000`, ...read()]
     const order = () => [['order', tab, ...this.#flags({ ...FLAG_ODDS, lost: 0.3, keepalive: 0.15 })].join(' ')]
     const changePassword = () => [this.#save(tab, 'password', random.pick(['lost', 'bad-gateway', 'slow']), `repeat-${random.pick(REFUSALS)}`)]
     const page = random.pick([...Array(8).fill(`open ${tab}`), `reload ${tab}`, `reload ${tab}`, `hide ${tab}`, `show ${tab}`, `show ${tab}`])
-    return [page, ...random.pick([autosave, autosave, autosave, read, read, readOwnWrite, order, order, changePassword])()]
+    return [page, ...random.pick([autosave, autosave, autosave, saveAndLeave, read, read, readOwnWrite, readOwnWrite, order, order, changePassword])()]
   }
 
   /** Returns the steps that begin some trouble, and those that end it. */
