@@ -2,6 +2,9 @@
 import { check, RULES } from './check.mjs'
 import { fixedStories, FIXED_STORIES } from './fixed-stories.mjs'
 import { loadClient, seeds } from './load.mjs'
+import { OUTCOME_STORIES, outcomeStories } from './outcomes/fixed-stories.mjs'
+import * as PROMISES from './outcomes/promises.mjs'
+import { outcomeStory } from './outcomes/stories.mjs'
 import { randomStory } from './stories.mjs'
 import { firstFailure, TESTED_BUGS } from './tested-bugs.mjs'
 
@@ -36,20 +39,29 @@ const BUGS = {
   recovery: { file: 'live/socket.ts', right: 'this.reconnect()', wrong: 'this.end()' },
   stop: { file: 'client.ts', right: 'this.prober.stop()', wrong: '' },
   expect: { file: 'choice/holders.ts', right: 'key === BROWSER_SESSION ? this.#item', wrong: 'false ? this.#item' },
+
+  laterWriteStored: { file: 'rules/write-order.ts', right: 'earlier.isOverwritten ||= mayBeApplied', wrong: ';' },
+  appliedNotDenied: { file: 'rules/outcome.ts', right: 'hasKey ? REFUSALS_OF_A_REPEAT', wrong: 'true ? REFUSALS_OF_A_REPEAT' },
+  orderedOnce: { file: 'axios/plain.ts', right: 'hasKey && keyHeader(', wrong: 'false && keyHeader(' },
+  readSeesWrite: { file: 'rules/written.ts', right: 'isCurrent = status < 400 ||', wrong: 'isCurrent = true ||' },
+  drainRespected: { file: 'choice/ranking.ts', right: 'return this.#avoidsDrain && ', wrong: 'return false && ' },
+  allSettle: { file: 'rules/write-order.ts', right: 'this.#line.splice(place, 1)', wrong: '' },
 }
 
-const stories = [...seeds().map(randomStory), ...Object.keys(FIXED_STORIES).flatMap(fixedStories)]
+const policyStories = [...seeds().map(randomStory), ...Object.keys(FIXED_STORIES).flatMap(fixedStories)]
+const promiseStories = [...seeds().map(outcomeStory), ...Object.keys(OUTCOME_STORIES).flatMap(outcomeStories)]
 
 async function firstViolation(rule) {
-  const createGlbp = await loadClient({ source: process.env.SOURCE, bug: BUGS[rule] })
-  for (const story of stories) {
+  const isPromise = rule in PROMISES
+  const createGlbp = await loadClient({ source: process.env.SOURCE, bug: BUGS[rule], withEntries: isPromise })
+  for (const story of isPromise ? promiseStories : policyStories) {
     const violation = (await check(createGlbp, story)).violations.find((one) => one.rule === rule)
     if (violation) return `${story.name ?? `seed ${story.seed}`}: ${violation.text}`
   }
   return undefined
 }
 
-for (const rule of process.argv.length > 2 ? process.argv.slice(2) : Object.keys({ ...RULES, ...TESTED_BUGS })) {
+for (const rule of process.argv.length > 2 ? process.argv.slice(2) : Object.keys({ ...RULES, ...PROMISES, ...TESTED_BUGS })) {
   const found = await (TESTED_BUGS[rule] ? firstFailure(TESTED_BUGS[rule]) : firstViolation(rule))
   console.log(found ? `${rule} finds its bug in ${found}` : `${rule} MISSES its bug`)
   if (!found) process.exitCode = 1

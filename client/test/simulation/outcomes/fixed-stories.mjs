@@ -1,4 +1,4 @@
-// Stories in which 0.21.0 broke a promise, which `breaks` names.
+// Stories that once broke a promise. `breaks` names the one that 0.21.0 breaks.
 import { SITE } from '../cluster.mjs'
 
 /** Seeds vary the client's draws and the latencies. */
@@ -26,6 +26,13 @@ export const OUTCOME_STORIES = {
   },
   'a save through the lazy client does not overtake one that has left without it': {
     breaks: 'laterWriteStored', setup: { entry: 'lazy-retried' }, steps: ['hang g0', 'wait 6000', 'open A', 'save A draft', 'wait 5000', 'save A draft', 'wait 5000'],
+  },
+  'the retry of a save does not undo a later one, whose key lets the BFF apply it only once': {
+    setup: { idempotencyKey: true }, steps: [...visit, 'save A draft lost', 'save A draft patch lost'],
+  },
+  'a save that waits does not undo a keepalive save with a key, which a hung BFF has applied': {
+    setup: { idempotencyKey: true },
+    steps: ['open A', 'hide A', 'save A draft delete slow keepalive', 'hang used', 'wait 8720', 'save A draft patch', 'save A draft patch keepalive', 'wait 3900'],
   },
   'a change of the password is in doubt when its retry gets 401': { breaks: 'appliedNotDenied', steps: [...visit, 'save A password lost repeat-401'] },
   'an order of a disabled client is in doubt when its response is lost': { breaks: 'appliedNotDenied', setup: { entry: 'disabled' }, steps: ['open A', 'order A lost'] },

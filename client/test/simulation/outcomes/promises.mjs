@@ -83,16 +83,24 @@ function worksInRotation(history, host, { request, pool, from }) {
     && !history.any(GATEWAY_FAULTS, history.lastAwake(request.tab, request.from) - RECOVERY_MS, from, host)
 }
 
+/** Whether a hidden tab's `keepalive` write follows an earlier write of its URL. It cannot wait, and at another host it could overtake that one. */
+function followsWrite(history, { request, host, from }) {
+  const { tab, path, step, firstTurn } = request
+  const isInFlight = ({ attempts }) => attempts.some((attempt) => attempt.host === host && attempt.to >= from)
+  return step.flags.includes('keepalive') && history.any(['hidden'], from, from, tab)
+    && writesOf(history).some((write) => write.tab === tab && write.path === path && write.firstTurn < firstTurn && isInFlight(write))
+}
+
 /**
  * A client that knows of a drain sends no new request of the app there, while a gateway in rotation works. That includes retries and copies,
- * and the site's own name, which leads to g0. Exception: the first reads at the page's origin.
+ * and the site's own name, which leads to g0. Exceptions: the first reads at the page's origin, and a write that has to follow another.
  */
 export function* drainRespected(history) {
   for (const attempt of history.requests.flatMap(({ attempts }) => attempts)) {
     const { request, host, from } = attempt
     // A device that is offline sends nothing.
     if (history.during(['offline'], from, from).some(({ to }) => to > from)) continue
-    if (!knowsOfDrain(history, attempt) || isWarmStart(attempt)) continue
+    if (!knowsOfDrain(history, attempt) || isWarmStart(attempt) || followsWrite(history, attempt)) continue
     const other = history.hosts.find((one) => one !== host && worksInRotation(history, one, attempt))
     if (other) yield `${request.name} went to ${attempt.isAtSite ? 'the origin on ' : ''}${host}, which the tab knew to be draining, while ${other} worked`
   }
