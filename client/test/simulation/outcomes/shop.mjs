@@ -139,7 +139,8 @@ export class Shop extends Tab {
     }
     const config = { url: path, method, ...(method !== 'GET' && { data: 'text' }), ...(flags.includes('keepalive') && { fetchOptions: { keepalive: true } }) }
     await createInstance(adapter).request({ ...config, ...this.#settings(step) }).catch((error) => {
-      if (!axios.isAxiosError(error)) throw error
+      // The history has the errors of the client. Any other is a bug of this app.
+      if (!axios.isAxiosError(error) && error.name !== 'GlbpError') throw error
     })
   }
 
