@@ -34,6 +34,9 @@ export const OUTCOME_STORIES = {
     setup: { idempotencyKey: true },
     steps: ['open A', 'hide A', 'save A draft delete slow keepalive', 'hang used', 'wait 8720', 'save A draft patch', 'save A draft patch keepalive', 'wait 3900'],
   },
+  'a save that has waited in vain for the lazy client does not follow a later keepalive save': {
+    setup: { entry: 'lazy-overdue', timeout: 10_000 }, steps: ['dropout', 'open A', 'save A cart patch', 'hide A', 'save A cart keepalive', 'wait 6000'],
+  },
   'a change of the password is in doubt when its retry gets 401': { breaks: 'appliedNotDenied', steps: [...visit, 'save A password lost repeat-401'] },
   'an order of a disabled client is in doubt when its response is lost': { breaks: 'appliedNotDenied', setup: { entry: 'disabled' }, steps: ['open A', 'order A lost'] },
   'an order of a disabled client has a key': {
