@@ -44,12 +44,18 @@ export function globalsOf({ page: { window, document }, fetch, now, wall, after,
 /**
  * Loads an entry in a tab, and returns its `createGlbp` and `glbpAdapter`.
  * @param bundles the result of `loadEntries` in load.mjs.
+ * @param onArrival is called when a later file has arrived.
  */
-export function runEntry(bundles, env, { file, options }) {
+export function runEntry(bundles, env, { file, options }, onArrival) {
   const globals = { ...globalsOf(env), require: () => axios }
   globals.importInTab = (name) => new Promise((resolve, reject) => {
     const isMissing = env.now() < (file.missingMs ?? 0)
-    if (file.ms !== Infinity) env.after(file.ms ?? DOWNLOAD_MS, () => (isMissing ? reject(MISSING) : resolve(bundles.files[name](globals))))
+    const end = () => {
+      if (isMissing) return reject(MISSING)
+      onArrival?.()
+      resolve(bundles.files[name](globals))
+    }
+    if (file.ms !== Infinity) env.after(file.ms ?? DOWNLOAD_MS, end)
   })
   const { createGlbp, glbpAdapter } = (file ? bundles.lazy : bundles.ordinary)(globals)
   // The client treats an app's own `fetch` and `storage` differently, so `env` has only what the globals lack.

@@ -64,7 +64,7 @@ export class Shop extends Tab {
       this.#adapter = adapter
       return
     }
-    const client = runEntry(createGlbp.bundles, env, ENTRIES[entry])
+    const client = runEntry(createGlbp.bundles, env, ENTRIES[entry], () => (this.clientArrivedAt = world.clock.now))
     this.isDisabled = ENTRIES[entry].options?.enabled === false
     this.glbp = client.createGlbp(optionsFor(world))
     this.glbp.on('pool', ({ gateways }) => history.note(`${name} takes the pool ${gateways.map(({ id, state }) => `${id}:${state}`).join(' ')}`))

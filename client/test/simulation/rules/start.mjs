@@ -3,8 +3,8 @@ import { FAULTS } from '../history.mjs'
 
 const START_MS = 5000
 
-/** Whether this is a read that has gone to the site's own name at the start of its page. */
-export const isWarmStart = ({ isAtSite, from, request: { method, tab } }) => isAtSite && method === 'GET' && from - tab.from < START_MS
+/** Whether this is a read that has gone to the site's own name at the start of its page, or of the page's lazy client. */
+export const isWarmStart = ({ isAtSite, from, request: { method, tab } }) => isAtSite && method === 'GET' && from - (tab.clientArrivedAt ?? tab.from) < START_MS
 
 /** Once a tab has a pool, the site's own name gets no write from it, and no read after the start. A fault can leave no other gateway. */
 export function* originLeft(history) {
