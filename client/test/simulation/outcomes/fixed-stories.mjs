@@ -37,6 +37,9 @@ export const OUTCOME_STORIES = {
   'a save that has waited in vain for the lazy client does not follow a later keepalive save': {
     setup: { entry: 'lazy-overdue', timeout: 10_000 }, steps: ['dropout', 'open A', 'save A cart patch', 'hide A', 'save A cart keepalive', 'wait 6000'],
   },
+  'saves that stop waiting for the lazy client at the same moment keep their order': {
+    setup: { entry: 'lazy-overdue', axios: { timeout: 10_000 } }, steps: ['open A', 'save A draft', 'wait 24', 'save A draft keepalive', 'save A draft'],
+  },
   'a change of the password is in doubt when its retry gets 401': { breaks: 'appliedNotDenied', steps: [...visit, 'save A password lost repeat-401'] },
   'an order of a disabled client is in doubt when its response is lost': { breaks: 'appliedNotDenied', setup: { entry: 'disabled' }, steps: ['open A', 'order A lost'] },
   'an order of a disabled client has a key': {
