@@ -83,12 +83,17 @@ function worksInRotation(history, host, { request, pool, from }) {
     && !history.any(GATEWAY_FAULTS, history.lastAwake(request.tab, request.from) - RECOVERY_MS, from, host)
 }
 
-/** Whether a hidden tab's `keepalive` write follows an earlier write of its URL. It cannot wait, and at another host it could overtake that one. */
+/**
+ * Whether a write follows an earlier one of its URL to this host, since at another it could overtake that one, and it cannot wait.
+ * That is a hidden tab's `keepalive` write, and those that have to leave before it.
+ */
 function followsWrite(history, { request, host, from }) {
-  const { tab, path, step, firstTurn } = request
+  const { tab, path, firstTurn } = request
+  const line = writesOf(history).filter((write) => write.tab === tab && write.path === path && write.from <= from)
   const isInFlight = ({ attempts }) => attempts.some((attempt) => attempt.host === host && attempt.to >= from)
-  return step.flags.includes('keepalive') && history.any(['hidden'], from, from, tab)
-    && writesOf(history).some((write) => write.tab === tab && write.path === path && write.firstTurn < firstTurn && isInFlight(write))
+  return history.any(['hidden'], from, from, tab)
+    && line.some((write) => write.firstTurn >= firstTurn && write.step.flags.includes('keepalive'))
+    && line.some((write) => write.firstTurn < firstTurn && isInFlight(write))
 }
 
 /**
