@@ -40,7 +40,7 @@ const BUGS = {
   stop: { file: 'client.ts', right: 'this.prober.stop()', wrong: '' },
   expect: { file: 'choice/holders.ts', right: 'key === BROWSER_SESSION ? this.#item', wrong: 'false ? this.#item' },
 
-  laterWriteStored: { file: 'rules/write-order.ts', right: 'earlier.isOverwritten ||= mayBeApplied', wrong: ';' },
+  laterWriteStored: { file: 'rules/write-order.ts', right: 'other.gateway !== gateway || ', wrong: '' },
   appliedNotDenied: { file: 'rules/outcome.ts', right: 'hasKey ? REFUSALS_OF_A_REPEAT', wrong: 'true ? REFUSALS_OF_A_REPEAT' },
   orderedOnce: { file: 'axios/plain.ts', right: 'hasKey && keyHeader(', wrong: 'false && keyHeader(' },
   readSeesWrite: { file: 'rules/written.ts', right: 'isCurrent = status < 400 ||', wrong: 'isCurrent = true ||' },
