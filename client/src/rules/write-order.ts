@@ -17,6 +17,10 @@ export class Turn {
   onChange: (() => void) | undefined
   /** It, or a later write, has to leave now, because the page may be closing. */
   isHurried = false
+  /** A later write could not wait for it, so its success may mean that it has undone that write. */
+  isOvertaken = false
+  /** Is set while an attempt has begun, but has not left. It makes the attempt leave. */
+  release: (() => void) | undefined
   readonly #line: Turn[]
   readonly #now: () => number
   readonly #onEmpty: () => void
@@ -33,9 +37,17 @@ export class Turn {
     line.push(this)
   }
 
+  get #earlier(): Turn[] {
+    return this.#line.slice(0, Math.max(this.#line.indexOf(this), 0))
+  }
+
+  get #hasLeft(): boolean {
+    return this.#attempts > 0 && !this.release
+  }
+
   /** Where an earlier write is in flight. */
   get precedingGateway(): string | undefined {
-    return this.#line.slice(0, this.#line.indexOf(this)).find(({ gateway }) => gateway)?.gateway
+    return this.#earlier.find(({ gateway }) => gateway)?.gateway
   }
 
   /**
@@ -45,7 +57,7 @@ export class Turn {
   waitMs(gateway: string): number {
     const place = this.#line.indexOf(this)
     if (this.isOverwritten) return 0
-    if (this.isHurried && !this.#attempts) return this.#line.slice(0, place).some((other) => !other.#attempts) ? Infinity : 0
+    if (this.isHurried && !this.#attempts) return this.#earlier.every((other) => other.#hasLeft) ? 0 : Infinity
     return this.#line.reduce((ms, other, index) => {
       if (index >= place) return index > place && other.gateway ? Infinity : ms
       if (other.gateway !== gateway || other.#attempts > 1) return Infinity
@@ -57,14 +69,25 @@ export class Turn {
   /** This write and the earlier ones wait for nothing any more, and only leave in their order. */
   hurry(): void {
     if (this.isHurried) return
-    for (const turn of this.#line.slice(0, this.#line.indexOf(this) + 1)) turn.isHurried = true
+    for (const turn of [...this.#earlier, this]) {
+      turn.isHurried = true
+      turn.release?.()
+    }
     this.moved(this.gateway)
   }
 
   sent(gateway: string): void {
+    if (this.isHurried) for (const other of this.#earlier) other.isOvertaken ||= !other.#hasLeft || (other.gateway ?? gateway) !== gateway
     this.#attempts++
     this.#sentAt = this.#now()
     this.moved(gateway)
+  }
+
+  /** The attempt that has begun leaves now. */
+  depart(): void {
+    if (!this.release) return
+    this.release = undefined
+    this.moved(this.gateway)
   }
 
   /** @param gateway where an attempt is in flight now, if anywhere. */
@@ -78,7 +101,7 @@ export class Turn {
 
   /** The write may have been applied, and will not be applied again. So no earlier one may follow it. */
   overwriteEarlier(): void {
-    for (const earlier of this.#line.slice(0, this.#line.indexOf(this))) earlier.isOverwritten = true
+    for (const earlier of this.#earlier) earlier.isOverwritten = true
   }
 
   /** The write has settled. Only the first call counts. */

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createGlbp, type GlbpInit, type GlbpOptions } from '../../src/index.js'
 import { DOWN, LOST, request, TRANSPORTS, visit, type Transport } from '../support/visitor.js'
-import { cluster, pool, World, type Answer } from '../world.js'
+import { cluster, fakePage, pool, World, type Answer } from '../world.js'
 
 afterEach(() => {
   vi.clearAllTimers()
@@ -154,6 +154,31 @@ describe.each(TRANSPORTS)('with %s', (transport) => {
     await save('newer', 2000)
     expect(results).toEqual({ older: 200, newer: 200 })
   })
+})
+
+it.each([false, true])("a save that waits for the check of cookies leaves before a hidden page's last save; keepalive: %s", async (keepalive) => {
+  const world = new World()
+  const { page, document, show } = fakePage()
+  world.page = page
+  cluster(world, () => pool({ weights: [100] }))
+  world.hosts.set('http://page', {})
+  world.hosts.set('http://g1', ({ init }) => ({ ms: init.method === 'HEAD' && init.credentials === 'include' ? 300 : 20 }))
+  const glbp = createGlbp(world.options({ gateways: ['/'], sharedSessions: true }))
+  glbp.start()
+  await world.pass(100)
+  const save = (draft: string, init: GlbpInit) => glbp.fetch('/api', { method: 'PUT', headers: { 'X-Draft': draft }, ...init }).then(({ status }) => status)
+  const drafts = () => world.calls.filter(({ init }) => init.method === 'PUT').map(({ init }) => new Headers(init.headers).get('X-Draft'))
+
+  const older = save('older', { keepalive })
+  await world.pass(50)
+  expect(drafts()).toEqual([])
+  document.visibilityState = 'hidden' // the app's listener may run before the client's
+  const newer = save('newer', { keepalive: true })
+  show('hidden')
+  await world.pass(1)
+  expect(drafts()).toEqual(['older', 'newer'])
+  await world.pass(100)
+  expect([await older, await newer]).toEqual([200, 200])
 })
 
 it("a server's writes of one URL come from different users, and do not wait for each other", async () => {

@@ -51,6 +51,12 @@ export const OUTCOME_STORIES = {
   'a keepalive order that leaves before the lazy client has a key': {
     breaks: 'orderedOnce', setup: { entry: 'lazy', idempotencyKey: true, axios: {} }, steps: ['open A', 'order A keepalive lost'],
   },
+  'a save at a hung BFF does not succeed after a hidden page has saved at the new gateway of its session': {
+    breaks: 'laterWriteStored',
+    setup: { hosts: 4, entry: 'lazy-slow', origin: 'g0', sharedSessions: false },
+    steps: ['open A', 'wait 2000', 'open B', 'read B draft', 'wait 1534', 'await B 3000', 'save B cart patch', 'hang g0', 'await B 3000', 'wait 7871',
+      'hide B', 'save B cart patch', 'save B cart invalid keepalive', 'wait 15259'],
+  },
   'a cart that has changed during a drain is new when the page returns to its host': {
     breaks: 'readSeesWrite', steps: cartDuringDeploy(),
   },
