@@ -107,6 +107,11 @@ describe.each(ENTRIES)('%s', (entry) => {
   })
 })
 
+it.each(['disabled', 'lazy and disabled'] as const)('%s: an order for a gateway that only the agents know has its key', async (entry) => {
+  await page.settle(open(entry, { idempotencyKey: true }).glbp.fetch('http://g2/api', POST))
+  expect(keys()).toEqual([expect.any(String)])
+})
+
 it("the retry of axios's fetch adapter does not wait for itself behind the global fetch", async () => {
   const { glbp } = open('ordinary')
   await page.world.pass(10_000)
@@ -117,6 +122,16 @@ it("the retry of axios's fetch adapter does not wait for itself behind the globa
 })
 
 describe('before the lazy client has arrived', () => {
+  it('a save that hangs at the origin holds up the next save of its URL only for a while', async () => {
+    page.world.hosts.set(ORIGIN, 'stall')
+    vi.spyOn(document, 'visibilityState', 'get').mockReturnValueOnce('hidden')
+    const { glbp } = open('lazy')
+    void glbp.fetch('/api', { method: 'PUT', keepalive: true }).catch(() => undefined)
+    await page.world.pass(20_000)
+    const { value } = await page.settle(glbp.fetch('/api', { method: 'PUT' }), 90_000)
+    expect([value?.status, page.sent()]).toEqual([200, ['PUT origin', 'PUT gateway']])
+  })
+
   it.each(['lazy', 'lazy with a missing file'] as const)('%s: a first visit calls a gateway that only the agents know, with credentials', async (entry) => {
     const { value } = await page.settle(open(entry).glbp.fetch('http://g2/api'))
     expect([value?.status, attempts().map(({ credentials }) => credentials)]).toEqual([200, ['include']])
