@@ -12,8 +12,6 @@
 
 #include "agent/base/dumps.h"
 
-#define ENVIRONMENT_FILE "/etc/default/glbpd"
-
 /* Removes surrounding white space, and then one pair of quotes. */
 static char *unquote(char *text)
 {
@@ -90,7 +88,7 @@ int glbp_service_load_config(const char *path, struct glbp_config **ret)
     glbp_dumps_disable();
     if (is_installed_config(path)) {
         path = GLBP_CONFIG_PATH; /* the service's user may not reach it by the other path */
-        glbp_service_load_environment(ENVIRONMENT_FILE);
+        glbp_service_load_environment(GLBP_ENVIRONMENT_FILE);
         become_service_user();
     }
     return glbp_config_load(path, stderr, ret);

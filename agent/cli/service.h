@@ -7,6 +7,9 @@
 /* The service runs as this user. */
 #define GLBP_CTL_USER "glbpd"
 
+/* The service takes its variables from this file. */
+#define GLBP_ENVIRONMENT_FILE "/etc/default/glbpd"
+
 /* Sets the variables of a systemd EnvironmentFile, if it is readable. Supports NAME=value, with
  * optional quotes around the value, and lines that a backslash continues. */
 void glbp_service_load_environment(const char *path);

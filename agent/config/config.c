@@ -38,15 +38,21 @@ static void make_draft(json_t *json, struct glbp_errors *collected, struct glbp_
         glbp_rules(ret, collected);
 }
 
+/* What the caller gets of a file whose settings have errors. */
+enum leniency { VALID_ONLY, INVALID_TOO };
+
 /* Builds a config from `json`. Prints the errors and returns their number. */
-static int build(json_t *json, struct glbp_errors *collected, FILE *errors,
+static int build(json_t *json, enum leniency leniency, struct glbp_errors *collected, FILE *errors,
                  struct glbp_config **ret)
 {
     struct glbp_draft draft;
     make_draft(json, collected, &draft);
     glbp_draft_fini(&draft);
     if (draft.config == NULL || collected->no_memory || collected->n > 0) {
-        glbp_config_unref(draft.config);
+        if (leniency == INVALID_TOO && !collected->no_memory)
+            *ret = draft.config;
+        else
+            glbp_config_unref(draft.config);
         return glbp_errors_report(collected, errors);
     }
     /* Validation here must be at least as strict as the protocol's. */
@@ -57,17 +63,23 @@ static int build(json_t *json, struct glbp_errors *collected, FILE *errors,
     return 0;
 }
 
-int glbp_config_parse(const char *text, size_t len, const char *name, FILE *errors,
-                      struct glbp_config **ret)
+static int parse(const char *text, size_t len, const char *name, enum leniency leniency,
+                 FILE *errors, struct glbp_config **ret)
 {
     struct glbp_errors collected = {.name = name};
     char *plain;
     json_t *json = glbp_jsonc_parse(text, len, &collected, &plain);
-    int n = json != NULL ? build(json, &collected, errors, ret)
+    int n = json != NULL ? build(json, leniency, &collected, errors, ret)
                          : glbp_errors_report(&collected, errors);
     json_decref(json);
     free(plain);
     return n;
+}
+
+int glbp_config_parse(const char *text, size_t len, const char *name, FILE *errors,
+                      struct glbp_config **ret)
+{
+    return parse(text, len, name, VALID_ONLY, errors, ret);
 }
 
 /* Read as a stream: the file may be a pipe. Returns 0 or an errno. */
@@ -99,7 +111,7 @@ fail:
     return result;
 }
 
-int glbp_config_load(const char *path, FILE *errors, struct glbp_config **ret)
+static int load(const char *path, enum leniency leniency, FILE *errors, struct glbp_config **ret)
 {
     struct glbp_errors collected = {.name = path};
     char *text = NULL;
@@ -110,9 +122,19 @@ int glbp_config_load(const char *path, FILE *errors, struct glbp_config **ret)
                         result == EFBIG ? "it is larger than 4 MiB" : strerror(result));
         return glbp_errors_report(&collected, errors);
     }
-    result = glbp_config_parse(text, len, path, errors, ret);
+    result = parse(text, len, path, leniency, errors, ret);
     free(text);
     return result;
+}
+
+int glbp_config_load(const char *path, FILE *errors, struct glbp_config **ret)
+{
+    return load(path, VALID_ONLY, errors, ret);
+}
+
+int glbp_config_inspect(const char *path, FILE *errors, struct glbp_config **ret)
+{
+    return load(path, INVALID_TOO, errors, ret);
 }
 
 void glbp_config_warn(const struct glbp_config *config, FILE *out)

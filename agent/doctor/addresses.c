@@ -22,12 +22,12 @@ static void check_holder(json_t *findings, const json_t *entry)
 {
     const char *address = glbp_fmt_text(entry, "address");
     if (glbp_fmt_is(entry, "reason", glbp_hold_reason_name(GLBP_HOLD_NONE)))
-        glbp_doctor_add_finding(
-            findings, address,
+        glbp_doctor_add_of_kind(
+            findings, GLBP_DOCTOR_UNIT_ADVICE, address,
             "no host holds this address; start glbpd-forward on the healthy hosts");
     else if (glbp_fmt_is(entry, "reason", glbp_hold_reason_name(GLBP_HOLD_SILENCE)))
-        glbp_doctor_add_finding(
-            findings, address,
+        glbp_doctor_add_of_kind(
+            findings, GLBP_DOCTOR_UNIT_ADVICE, address,
             "%s took this address because no owner announced it; check that glbpd and "
             "glbpd-forward run on every host",
             glbp_fmt_text(entry, "holder"));
@@ -40,8 +40,8 @@ static void check_rules(json_t *findings, const json_t *group, bool v4)
     char why[GLBP_NFT_ERROR_SIZE];
     if (glbp_preflight_has_capability(CAP_NET_ADMIN) &&
         !glbp_nft_exists((uint32_t)glbp_fmt_number(group, "id"), v4, why))
-        glbp_doctor_add_finding(
-            findings, "this host",
+        glbp_doctor_add_of_kind(
+            findings, GLBP_DOCTOR_UNIT_ADVICE, "this host",
             "the %s nftables rules of group %s are missing (%s); " ADVICE
             ". If you have changed the group's id, run systemctl restart glbpd-forward",
             v4 ? "IPv4" : "IPv6", glbp_fmt_text(group, "name"), why);
@@ -62,7 +62,8 @@ static void check_group(json_t *findings, const json_t *group)
         has_v6 |= !glbp_addr_is_v4(&addr);
         check_holder(findings, entry);
         if (glbp_netlink_lookup(&addr, 0) != GLBP_ROUTE_VIRTUAL)
-            glbp_doctor_add_finding(findings, address, "its local route is missing; " ADVICE);
+            glbp_doctor_add_of_kind(findings, GLBP_DOCTOR_UNIT_ADVICE, address,
+                                    "its local route is missing; " ADVICE);
     }
     if (has_v4)
         check_rules(findings, group, true);

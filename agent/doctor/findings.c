@@ -25,7 +25,8 @@ void glbp_doctor_progress(const char *whom)
     fprintf(stderr, "\033[K%s%s\r", text[0] == '\0' ? "" : "checking ", text);
 }
 
-void glbp_doctor_add_finding(json_t *findings, const char *where, const char *format, ...)
+void glbp_doctor_add_of_kind(json_t *findings, enum glbp_doctor_kind kind, const char *where,
+                             const char *format, ...)
 {
     char text[1024];
     int len = snprintf(text, sizeof(text), "%.256s: ", where);
@@ -38,8 +39,16 @@ void glbp_doctor_add_finding(json_t *findings, const char *where, const char *fo
     size_t i;
     json_array_foreach(findings, i, other)
     {
-        if (strcmp(json_string_value(other), text) == 0)
+        if (glbp_fmt_is(other, "text", text))
             return;
     }
-    json_array_append_new(findings, json_string(text));
+    json_array_append_new(findings, json_pack("{si, ss}", "kind", (int)kind, "text", text));
+}
+
+size_t glbp_doctor_count_except(const json_t *findings, unsigned kinds)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < json_array_size(findings); i++)
+        n += (glbp_fmt_number(json_array_get(findings, i), "kind") & kinds) == 0;
+    return n;
 }

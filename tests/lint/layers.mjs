@@ -17,7 +17,8 @@ const MUST_NOT = [
 const AGENT_MAY_INCLUDE = {
   daemon: ['modes/entry', 'modes/forward', 'modes/handover', 'modes/responder',
     'http', 'snapshot', 'render', 'diagnose', 'check', 'net', 'config', 'control', 'state'],
-  ctl: ['modes/apply', 'modes/forward', 'modes/handover', 'doctor', 'cli', 'config'],
+  ctl: ['modes/apply', 'modes/forward', 'modes/handover', 'setup', 'doctor', 'cli', 'config'],
+  setup: ['doctor', 'cli', 'config'],
   doctor: ['modes/forward', 'cli', 'config'],
   http: ['snapshot', 'render', 'config'],
   snapshot: ['render', 'config'],

@@ -1,9 +1,10 @@
-# The tests of the manual's nginx blocks once more, with the newest nginx of conda-forge instead of Debian's.
+# The tests of the manual's nginx blocks once more, and glbpd-setup, with the newest nginx of conda-forge instead of Debian's.
 root=yes
 jobs=(
     tests/system/setup/{nginx,existing-site,upstream,health-port,unsent-header,unsent-retry,unsent-start}.test.mjs
     tests/system/recipes/{start-check,start-nginx,recipes}.test.mjs
     tests/system/cluster/{tools,cache,certificates}.test.mjs
+    tests/system/mistakes/newest/client-features.test.mjs
     one-domain
 )
 builds=(release client)
@@ -35,7 +36,7 @@ run() {
     */cluster/certificates.*) run_cases 'a handshake that fails' tests/system/cluster/run "$1" ;;
     */cluster/*) tests/support/with-newest-nginx tests/system/cluster/run "$1" ;;
     */recipes/recipes.*) run_cases nginx "${node_test[@]}" ;;
-    */recipes/*) tests/support/with-newest-nginx "${node_test[@]}" ;;
+    */recipes/* | */mistakes/*) tests/support/with-newest-nginx "${node_test[@]}" ;;
     */setup/*) tests/support/with-newest-nginx tests/support/browser/isolate "${node_test[@]}" ;;
     esac
 }

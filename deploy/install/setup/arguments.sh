@@ -20,6 +20,20 @@ expect() {
     matches "$2" "$3" || problem "$1 needs $4${2:+, not \"$2\"}"
 }
 
+# Browsers, DNS and nginx know an international name only in its ASCII form. A pasted space that does not break looks like none.
+check_ascii() {
+    for pair in "--site $site" "--hosts $hosts" "--page $pages"; do
+        matches "$pair" '[[:print:][:space:]]*' ||
+            problem "${pair%% *} has a character that is not ASCII in \"${pair#* }\". Write an international name as it is in DNS," \
+                "such as xn--bcher-kva.example.com, which the command idn2 prints. Otherwise, type the argument again"
+    done
+}
+
+# as_list TEXT: commas or white space separate the items, and may follow the last.
+as_list() {
+    printf %s "$1" | tr -s ',[:space:]' , | sed 's/^,//; s/,$//'
+}
+
 # expect_ipv4 OPTION VALUE PATTERN DESCRIPTION: the command checks and configures only IPv4.
 expect_ipv4() {
     if matches "$2" "(.*[/,])?$IPV6([:/,].*)?"; then
@@ -121,7 +135,9 @@ read_arguments() {
         esac
         shift
     done
-    hosts=$(echo "$hosts" | tr -s ', ' ,)
+    hosts=$(as_list "$hosts") pages=$(as_list "$pages")
+    check_ascii
+    stop_at_problems
     validate_options
     stop_at_problems
     split_site

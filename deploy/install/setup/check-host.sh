@@ -21,6 +21,12 @@ check_tools() {
     ! $client || need cmp diffutils
 }
 
+# On a full disk, a program's output would be lost, and the next check would name a wrong cause.
+check_room() {
+    head -c 256K /dev/zero >"$work/room" 2>/dev/null || die_without_room
+    rm "$work/room"
+}
+
 check_ports() {
     if lacks_nginx_file; then
         owner=$(programs_on tcp "$port" | head -n 1)
@@ -34,10 +40,15 @@ check_agent_port() {
     [ -z "$owner" ] || is_configured || unsupported_layout "$owner has UDP port 3222, so the agents need another"
 }
 
+# Prints nothing while the health route is unknown.
+health_port() {
+    after_colon=${health##*:}
+    echo "${after_colon%%/*}"
+}
+
 # Prints the systemd unit of the process that listens on the health route's port.
 bff_unit() {
-    bff_port=${health##*:}
-    pid=$(listeners tcp "${bff_port%%/*}" | sed -n '1s/.*pid=\([0-9]*\).*/\1/p')
+    pid=$(listeners tcp "$(health_port)" | sed -n '1s/.*pid=\([0-9]*\).*/\1/p')
     [ -z "$pid" ] || ps -o unit:256= -p "$pid" | tr -d ' '
 }
 
@@ -61,19 +72,26 @@ check_unit() {
 
 # ask_bff URL FILE: as nginx will. Prints the status, and saves the body.
 ask_bff() {
-    request --write-out '%{http_code}' --output "$2" -H "Host: $authority" -H "X-Forwarded-Proto: $scheme" "$1" || true
+    : >"$2"
+    as_agent request --write-out '%{http_code}' --output "$2" -H "Host: $authority" -H "X-Forwarded-Proto: $scheme" "$1" || true
 }
 
-# A single-page app's server returns the page for any unknown path.
-is_fallback_page() {
-    grep -Eqis '<!doctype html|<html' "$work/health" && ask_bff "$health-no-such-route" "$work/other" >/dev/null &&
-        [ "$(cat "$work/health")" = "$(cat "$work/other" 2>/dev/null)" ]
+# A single-page app's server returns the page for any unknown path. Other servers may have a catch-all route too.
+check_health_route() {
+    [ "$(ask_bff "$health-no-such-route" "$work/other")" = "$status" ] &&
+        [ "$(cksum <"$work/health")" = "$(cksum <"$work/other")" ] || return 0
+    if grep -Eqis '<!doctype html|<html' "$work/health"; then
+        problem "$health returns the same HTML page as any other path: pass the BFF's health route as --health"
+    else
+        note "$health returns the same response as any other path, so the BFF may have no health route yet." \
+            "Add one, as health.md shows, or pass it as --health."
+    fi
 }
 
 check_bff() {
     status=$(ask_bff "$health" "$work/health")
     case $status in
-    2??) ! is_fallback_page || problem "$health returns the same HTML page as any other path: pass the BFF's health route as --health" ;;
+    2??) check_health_route ;;
     000) problem "$health does not respond: start the BFF, or pass its health route as --health" ;;
     *) problem "$health returns $status: pass a route that returns 200 as --health; health.md shows how to add one" ;;
     esac

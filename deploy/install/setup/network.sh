@@ -1,9 +1,12 @@
 # shellcheck shell=sh disable=SC2154  # the other parts set the variables
 # Part of glbpd-setup: looks at ports and sends requests.
 
-# request CURL_ARGUMENT…: ignores root's .curlrc and proxies.
+# Sites often turn curl away by its name, which says nothing about their users.
+BROWSER='Mozilla/5.0 (X11; Linux x86_64) Gecko/20100101 Firefox/140.0 glbpd-setup'
+
+# request CURL_ARGUMENT…: as a browser. It ignores root's .curlrc and proxies.
 request() {
-    curl -q --noproxy '*' --silent --max-time 5 "$@"
+    curl -q --noproxy '*' --silent --max-time 5 --user-agent "$BROWSER" "$@"
 }
 
 # get CURL_ARGUMENT…: discards the body.
@@ -14,6 +17,11 @@ get() {
 # status_of CURL_ARGUMENT…: prints the HTTP status, or 000 without a response.
 status_of() {
     get --write-out '%{http_code}' "$@" || true
+}
+
+# as_agent request|get|status_of CURL_ARGUMENT…
+as_agent() {
+    "$@" --user-agent "$agent_user_agent"
 }
 
 # ss reads the descriptors of every process to name the programs, which is slow on a busy host. So it runs once.

@@ -27,6 +27,10 @@ unsupported_layout() {
     problem "$*. This command does not serve that layout: $(by_hand)"
 }
 
+die_without_room() {
+    die "/run is full, and this command keeps its temporary files there: free some space, or run mount -o remount,size=SIZE /run"
+}
+
 stop_at_problems() {
     [ $problems = 0 ] || die "nothing was changed"
 }

@@ -1,48 +1,22 @@
 # shellcheck shell=sh disable=SC2154  # the other parts set the variables
 # Part of glbpd-setup: reads the state of the running agent, and reports the result of the run. It changes nothing.
 
-# tests/lint/remarks.mjs compares these patterns with the source of doctor.
-DRAINED=': this gateway was drained manually: '
-UNTESTED=': steering by [^ ]+ is untested'
-# The lines of doctor that are not problems. Any other line counts as one.
-REMARKS='^note: |^[^ ]+ held by |: the relay path (through [0-9]+ hosts works|was not tested)'
-REMARKS="$REMARKS|$UNTESTED| does not answer pings; |: warning, in case you load this file: "
-# The lines in which doctor advises to start the units that run beside the agent.
-# shellcheck disable=SC2034  # steps.sh uses it
-UNIT_ADVICE='glbpd-(forward|handover)'
-
-# members_with FIELD: prints the addresses of the other live agents for which that field of the status is true.
-members_with() {
-    glbpctl members --json 2>/dev/null | awk -F '"' -v field="$1" '
-        $2 == "address" { ip = $4; sub(/:[0-9]+$/, "", ip) }
-        $2 == "alive" { alive = $3 ~ /true/ }
-        $2 == field && $3 ~ /true/ && alive { print ip }' | sort -u
-}
-
 # hears IP: directly, or through other agents.
 hears() {
-    members_with alive | grep -Fqx "$1"
+    read_status
+    has_word "$1" "$heard_ips"
 }
 
 # False if no agent runs.
 agent_lacks_address() {
-    glbpctl status --json >"$work/status" 2>/dev/null && ! grep -Fq "\"$address\"" "$work/status"
+    read_status
+    $agent_runs && ! has_word "$address" "$loaded_addresses"
 }
 
-# doctor_passes [ARGUMENT…]
-# doctor counts a drain as a problem, but a deploy may run this command while it has drained the host.
-# doctor names the hosts that have warnings only if it finds nothing else, so the drain would hide those.
-# shellcheck disable=SC2120  # client-verify.sh passes arguments
+# doctor_passes [NAME=VALUE…]: a manual drain of this host is no problem.
+# shellcheck disable=SC2120  # some callers pass no argument
 doctor_passes() {
-    glbpctl doctor "$@" >"$work/doctor" 2>&1 && return
-    grep -q "$DRAINED" "$work/doctor" || return 1
-    members_with warns | sed 's/$/: its agent reports a problem: run glbpctl doctor on that host/' >>"$work/doctor"
-    ! grep -Eqv "$DRAINED|$REMARKS" "$work/doctor"
-}
-
-# The forwarders need a few seconds to test the path between them.
-is_verified() {
-    doctor_passes && ! grep -Eq "$UNTESTED" "$work/doctor"
+    glbpctl for-setup doctor "$@" >"$work/doctor" 2>&1
 }
 
 print_next_steps() {
@@ -60,7 +34,7 @@ print_next_steps() {
 # A host may also run none on purpose, so a second run leaves that to doctor.
 is_done() {
     serves_health_route "$1" && return
-    hears "$1" && { $was_set_up || [ "$address" = none ] || members_with forwards | grep -Fqx "$1"; }
+    hears "$1" && { $was_set_up || [ "$address" = none ] || has_word "$1" "$forwarding_ips"; }
 }
 
 print_deploy_command() {
@@ -84,7 +58,8 @@ conclude() {
         echo "This host is ready. Run the same command on:$remaining"
         return
     fi
-    within 20 is_verified || doctor_passes || fail_with_doctor
+    # The forwarders need a few seconds to test the path between them.
+    within 20 doctor_passes stage=until-tested || doctor_passes || fail_with_doctor
     cat "$work/doctor"
     print_next_steps
 }

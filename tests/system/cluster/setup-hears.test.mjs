@@ -9,20 +9,16 @@ import { eventually } from '../../support/wait.mjs';
 /**
  * @param {{ config: { control: string } }} host
  * @param {string} ip
- * @param {string} [rewording] a script for sed, which edits what glbpctl prints
  * @returns {boolean}
  */
-function hears(host, ip, rewording = '') {
-  const { status, stderr } = spawnSync('sh', ['-euc', `. deploy/install/setup/verify.sh
-    glbpctl() { "$PROGRAM" --socket "$SOCKET" "$@" | sed "$REWORDING"; }
-    hears ${ip}`], { encoding: 'utf8', env: { ...process.env, PROGRAM: GLBPCTL, SOCKET: host.config.control, REWORDING: rewording } });
+function hears(host, ip) {
+  const { status, stderr } = spawnSync('sh', ['-euc', `. deploy/install/setup/reader.sh; . deploy/install/setup/verify.sh
+    work=$(mktemp -d); trap 'rm -r "$work"' EXIT
+    glbpctl() { "$PROGRAM" "$@"; }
+    hears ${ip}`], { encoding: 'utf8', env: { ...process.env, PROGRAM: GLBPCTL, GLBPD_CONTROL: host.config.control } });
   assert.equal(stderr, '');
   return status === 0;
 }
-
-clusterTest('the setup hears a peer however the table of members is worded', { n: 2 }, async ({ hosts: [host, peer] }) => {
-  await eventually(() => assert.ok(hears(host, ip4(peer.i), 's/directly/at first hand/')));
-});
 
 clusterTest('the setup hears only the live agent at exactly that address', { n: 3 }, async ({ hosts: [host, live, lost] }) => {
   await eventually(() => assert.ok(hears(host, ip4(live.i)) && hears(host, ip4(lost.i))));

@@ -44,6 +44,7 @@ const REFUSED = [
   [siteFile({ http: 'error_page 404 /404.html; proxy_hide_header X-Powered-By;' }), /"error_page 404 .*"proxy_hide_header X-Powered-By" .*: repeat this in the site's server block/],
   [siteFile({ api: 'proxy_hide_header ETag;' }), /"proxy_hide_header ETag" .*: add "proxy_hide_header GLBP-Unsent;"/],
   [siteFile({ server: ALLOW }), /would get this header twice.* "proxy_hide_header Access-Control-Allow-Origin;"/],
+  [siteFile({ api: `if ($http_origin) { ${ALLOW} }` }), /"add_header Access-Control-Allow-Origin .*shop\.conf:13\): browsers would get this header twice/],
   [siteFile({ api: 'add_header Access-Control-Allow-Credentials true;' }), /would get this header twice.* "proxy_hide_header Access-Control-Allow-Credentials;"/],
   [siteFile({ server: 'location /ops/ { if ($host = shop.example.com) { return 404; } }' }), WOULD_OPEN],
   [siteFile({ api: 'if ( $http_host ~* "^(www\\.)?shop\\." ) { return 403; }' }), WOULD_OPEN],
@@ -87,7 +88,9 @@ const UNDONE_AFTER = [
   [{ server: 'if ($host != shop.example.com) { return 444; }' }, /gets no response .*"return 444"/],
   [{ server: 'allow 192.0.2.0/24; deny all;' }, /\/health returns 403\. Let the site's access rules admit the hosts/],
   [{ api: 'if ($host != shop.example.com) { return 403; }' }, /\/api\/glbpd-setup returns 403\..* At shop\.example\.com, that path returns 200/],
-  [{ api: `if ($http_origin) { ${ALLOW} }` }, /\/api\/glbpd-setup has a CORS header twice.* nginx adds "add_header Access-Control-Allow-Origin .*shop\.conf:13/],
+  [{ http: `server { listen 3001; ${ALLOW} location / { proxy_pass http://127.0.0.1:3000; } }`, pass: 'http://127.0.0.1:3001' }, /\/health has a CORS header twice/],
+  [{ server: `rewrite ^/api/ /v2; location /v2 { ${ALLOW} proxy_pass http://127.0.0.1:3000; }` },
+    /\/api\/glbpd-setup has a CORS header twice.* nginx adds "add_header Access-Control-Allow-Origin .*shop\.conf:8/],
   [{ server: `location = /health { return 200; } location = /glbpd-health { return 200; }` }, /nginx refuses glbpd's includes: .*duplicate location/],
 ];
 

@@ -2,41 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
-import { API_INCLUDE, ask, clientTrial, PAGE, READY } from './client-site.mjs';
-import { setUp, succeeds } from './trial.mjs';
+import { API_INCLUDE, ask, clientTrial, FROM_PAGE, keepsResponses, OWN, PAGE, TOO_LARGE } from './client-site.mjs';
+import { succeeds } from './trial.mjs';
 
-/** @typedef {import('./client-site.mjs').Host} Host */
-
-const OWN = 'https://bff-1.shop.example.com';
-const FROM_PAGE = `-H 'Origin: ${PAGE}'`;
 const WITHOUT_HOST = '--http1.0 --no-alpn -H Host:';
-const TOO_LARGE = '-d "$(seq 999)"';
 const TLS = 'ssl_certificate site.pem; ssl_certificate_key site.pem;';
 const PASS = `${API_INCLUDE} proxy_pass http://127.0.0.1:3000`;
-
-/** @type {(host: Host, requests: string[][]) => Promise<string[]>} */
-const askAll = (host, requests) => Promise.all(requests.map(([url, options]) => ask(host, url, options)));
-
-/**
- * Sets the hosts up. The responses to these requests stay the same, with the BFF running and stopped. Leaves it stopped.
- * @param {Host[]} hosts
- * @param {string[][]} requests a URL, and options of curl
- * @param {() => Promise<void>} [whileRunning] further assertions
- * @returns {Promise<string[]>} the responses with the BFF stopped
- */
-async function keepsResponses(hosts, requests, whileRunning) {
-  const [host] = hosts;
-  const running = await askAll(host, requests);
-  await host.stopGateway();
-  const stopped = await askAll(host, requests);
-  await host.startGateway();
-  assert.match(await setUp(hosts, { unit: 'none' }), READY);
-  assert.deepEqual(await askAll(host, requests), running);
-  await whileRunning?.();
-  await host.stopGateway();
-  assert.deepEqual(await askAll(host, requests), stopped);
-  return stopped;
-}
 
 describe('glbpd-setup --client', SIDE_BY_SIDE, () => {
   clientTrial('keeps the site\'s error pages, headers, closed locations, streams and /health, and a second site', {

@@ -1,11 +1,16 @@
 // Trials of glbpd-setup --client: hosts with the names bff-N.shop.example.com, and a site with glbpd's two includes.
+import assert from 'node:assert/strict';
 import { nginxTempPaths } from '../../support/nginx.mjs';
-import { RELOAD, trial } from './trial.mjs';
+import { RELOAD, setUp, trial } from './trial.mjs';
 
 /** @typedef {{ http?: string, above?: string, server?: string, api?: string, pass?: string, name?: string }} Layout */
 /** @typedef {import('../recipes/site.mjs').Site['hosts'][number]} Host */
 
 export const PAGE = 'https://shop.example.com';
+export const OWN = 'https://bff-1.shop.example.com';
+export const FROM_PAGE = `-H 'Origin: ${PAGE}'`;
+export const TOO_LARGE = '-d "$(seq 999)"';
+export const READABLE_413 = /^HTTP\/1\.1 413 [^]*^Access-Control-Allow-Origin: https:\/\/shop\.example\.com$/m;
 export const SERVER_INCLUDE = 'include glbpd/server*.conf;';
 export const API_INCLUDE = 'include glbpd/api*.conf;';
 export const READY = /^nothing is wrong\nAll hosts are ready\. Next, add the client/m;
@@ -69,10 +74,10 @@ export async function ask({ root, number }, url, options = '') {
 /**
  * As `trial`. The variation may also have the `layout` of the site's file.
  * @param {string} name
- * @param {{ hosts?: number, layout?: Layout, before?: (host: Host) => Promise<unknown>, options?: object }} variation
+ * @param {{ hosts?: number, layout?: Layout, before?: (host: Host) => Promise<unknown>, options?: object, skip?: string | false }} variation
  * @param {Parameters<typeof trial>[2]} story
  */
-export function clientTrial(name, { hosts = 2, layout, before, options }, story) {
+export function clientTrial(name, { hosts = 2, layout, before, options, skip }, story) {
   /** @param {Host} host */
   const prepare = async (host) => {
     await host.root.save(`# /etc/nginx/nginx.conf
@@ -84,5 +89,29 @@ export function clientTrial(name, { hosts = 2, layout, before, options }, story)
     await before?.(host);
   };
   const list = Array.from({ length: hosts }, (_, index) => `bff-${index + 1}`).join();
-  trial(name, { hosts, before: prepare, options: { client: true, address: null, hosts: list, ...options } }, story);
+  trial(name, { hosts, skip, before: prepare, options: { client: true, address: null, hosts: list, ...options } }, story);
+}
+
+/** @type {(host: Host, requests: string[][]) => Promise<string[]>} */
+const askAll = (host, requests) => Promise.all(requests.map(([url, options]) => ask(host, url, options)));
+
+/**
+ * Sets the hosts up. The responses to these requests stay the same, with the BFF running and stopped. Leaves it stopped.
+ * @param {Host[]} hosts
+ * @param {string[][]} requests a URL, and options of curl
+ * @param {() => Promise<void>} [whileRunning] further assertions
+ * @returns {Promise<string[]>} the responses with the BFF stopped
+ */
+export async function keepsResponses(hosts, requests, whileRunning) {
+  const [host] = hosts;
+  const running = await askAll(host, requests);
+  await host.stopGateway();
+  const stopped = await askAll(host, requests);
+  await host.startGateway();
+  assert.match(await setUp(hosts, { unit: 'none' }), READY);
+  assert.deepEqual(await askAll(host, requests), running);
+  await whileRunning?.();
+  await host.stopGateway();
+  assert.deepEqual(await askAll(host, requests), stopped);
+  return stopped;
 }

@@ -3,11 +3,10 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { API_INCLUDE, ask, clientTrial, issueFor, PAGE, READY, SERVER_INCLUDE, siteFile, UNDONE, useSite } from './client-site.mjs';
+import { API_INCLUDE, ask, clientTrial, issueFor, OWN, PAGE, READY, SERVER_INCLUDE, siteFile, UNDONE, useSite } from './client-site.mjs';
 import { attempt, changesNothing, commandOf, fails, firewall, inConfig, refuses, restores, setUp, setUpAtOnce, STOP_NGINX, succeeds } from './trial.mjs';
 
 const WWW = 'https://www.example.com';
-const OWN = 'https://bff-1.shop.example.com';
 
 /** @type {(host: import('./client-site.mjs').Host, url: string, expected: string[]) => Promise<void>} */
 const listsGateways = (host, url, expected) => eventually(async () => {

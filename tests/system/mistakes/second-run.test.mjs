@@ -80,7 +80,7 @@ describe('a second run', SIDE_BY_SIDE, () => {
 
     await other.root.run(`${inConfig('s/"peers": \\[/& "bff-9",/')}; systemctl restart glbpd`);
     await eventually(async () => assert.match(await host.root.run('glbpctl members --json'), /"warns": true/));
-    await fails(host, {}, DRAINED, /^10\.0\.0\.2: its agent reports a problem: run glbpctl doctor on that host$/m, FAILS);
+    await fails(host, {}, DRAINED, /^bff-2: its agent reports a problem: run glbpctl doctor on that host$/m, FAILS);
   });
 
   trial('writes the nginx file again only if the agent still uses it', { hosts: 2 }, async (hosts, site) => {

@@ -1,0 +1,75 @@
+/* Facts about the running agent and its pool. */
+#include "agent/setup/status_facts.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "agent/cli/format.h"
+#include "agent/setup/findings.h"
+#include "agent/setup/memory.h"
+#include "agent/setup/text.h"
+
+/* Adds the address without its port. */
+static void add_ip(json_t *ips, const char *address)
+{
+    const char *colon = strrchr(address, ':');
+    char *ip = glbp_setup_require(
+        strndup(address, colon != NULL ? (size_t)(colon - address) : strlen(address)));
+    glbp_setup_table_add(ips, ip, 0);
+    free(ip);
+}
+
+static void print_members(const json_t *groups, FILE *out)
+{
+    json_t *heard = json_object(), *forwarding = json_object(), *addresses = json_object();
+    const json_t *group, *item;
+    size_t i, k;
+    json_array_foreach(groups, i, group)
+    {
+        json_array_foreach(json_object_get(group, "members"), k, item)
+        {
+            if (glbp_fmt_yes(item, "alive"))
+                add_ip(heard, glbp_fmt_text(item, "address"));
+            if (glbp_fmt_yes(item, "alive") && glbp_fmt_yes(item, "forwards"))
+                add_ip(forwarding, glbp_fmt_text(item, "address"));
+        }
+        json_array_foreach(json_object_get(group, "addresses"), k, item)
+        {
+            glbp_setup_table_add(addresses, glbp_fmt_text(item, "address"), 0);
+        }
+    }
+    glbp_fact_list(out, "heard_ips", heard, ' ');
+    glbp_fact_list(out, "forwarding_ips", forwarding, ' ');
+    glbp_fact_list(out, "loaded_addresses", addresses, ' ');
+}
+
+/* A URL in a pool may have a path, which the origin lacks. */
+static void add_origin(json_t *origins, const char *url)
+{
+    const char *slashes = strstr(url, "//"), *host = slashes != NULL ? slashes + 2 : url;
+    char *origin = glbp_setup_require(strndup(url, (size_t)(host - url) + strcspn(host, "/")));
+    glbp_setup_table_add(origins, origin, 0);
+    free(origin);
+}
+
+static void print_gateways(const json_t *group, FILE *out)
+{
+    json_t *listed = json_object(), *healthy = json_object();
+    const json_t *gateway;
+    size_t i;
+    json_array_foreach(json_object_get(group, "gateways"), i, gateway)
+    {
+        add_origin(listed, glbp_fmt_text(gateway, "url"));
+        if (glbp_text_is_in(glbp_fmt_text(gateway, "state"), "active draining"))
+            add_origin(healthy, glbp_fmt_text(gateway, "url"));
+    }
+    glbp_fact_list(out, "listed_origins", listed, ' ');
+    glbp_fact_list(out, "healthy_origins", healthy, ' ');
+}
+
+void glbp_status_print_facts(const json_t *status, FILE *out)
+{
+    glbp_fact_flag(out, "agent_runs", status != NULL);
+    print_members(json_object_get(status, "groups"), out);
+    print_gateways(glbp_fmt_find(status, "groups", "name", "web"), out);
+}
