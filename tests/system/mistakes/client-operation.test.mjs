@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { clientTrial, PAGE, siteFile, useSite } from './client-site.mjs';
-import { attempt, setUp } from './trial.mjs';
+import { attempt, inConfig, setUp, untilDiagnosed } from './trial.mjs';
 
 const DOCTOR = `glbpctl doctor https://bff-1.shop.example.com/pool/web --origin ${PAGE}`;
 
@@ -45,6 +45,10 @@ describe('after glbpd-setup --client', SIDE_BY_SIDE, () => {
     assert.match(output, /other gateways do not get its cookie sid: set Domain=shop\.example\.com\. On a live site, also rename/);
     const elsewhere = await attempt(host, DOCTOR.replace(`--origin ${PAGE}`, '--origin https://www.example.com'));
     assert.match(elsewhere.output, /set Domain=example\.com\./);
+
+    await site.each(({ root }) => root.run(`${inConfig(`s|"url_allow": \\[|& "${PAGE}",|`)}; glbpctl reload`));
+    await host.root.run(`${inConfig(`s|"web", "url": "[^"]*"|"web", "url": "${PAGE}"|`)}; glbpctl reload`);
+    await untilDiagnosed(async () => assert.match((await attempt(host, DOCTOR)).output, /^https:\/\/shop\.example\.com: .* set Domain=shop\.example\.com\./m));
   });
 
   clientTrial('the drain unit waits for clients, unless a deploy has done that', {}, async (hosts) => {

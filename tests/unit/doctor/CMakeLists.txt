@@ -1,5 +1,6 @@
 add_unit_test(unit-doctor
     conditions_test.c
+    cookies_test.c
     csp_test.c
     main.c
 )

@@ -4,6 +4,6 @@
 
 int main(void)
 {
-    Suite *const suites[] = {conditions_suite(), csp_suite(), NULL};
+    Suite *const suites[] = {conditions_suite(), cookies_suite(), csp_suite(), NULL};
     return run_suites(suites);
 }

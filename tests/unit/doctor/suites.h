@@ -5,6 +5,7 @@
 #include <check.h>
 
 Suite *conditions_suite(void);
+Suite *cookies_suite(void);
 Suite *csp_suite(void);
 
 #endif
