@@ -11,6 +11,7 @@ add_library(glbp-setup STATIC
     memory.c
     names.c
     nginx_facts.c
+    nginx_path.c
     nginx_pattern.c
     nginx_query.c
     nginx_scan.c

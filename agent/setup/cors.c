@@ -13,14 +13,14 @@ static bool hides(const struct glbp_directive *location, const char *header)
     return glbp_nginx_applied_with(location, "proxy_hide_header", header) != NULL;
 }
 
-static void check_doubled(const struct glbp_site *site, const char *header,
+static void check_doubled(const struct glbp_directive *const *handlers, const char *header,
                           struct glbp_findings *findings)
 {
-    GLBP_EACH_API (api, site) {
-        if (hides(api->location, header))
+    for (; *handlers != NULL; handlers++) {
+        if (hides(*handlers, header))
             continue;
-        glbp_findings_quote(findings, glbp_nginx_added_header(api->location, header));
-        GLBP_EACH_OWN (branch, api->location, "if")
+        glbp_findings_quote(findings, glbp_nginx_added_header(*handlers, header));
+        GLBP_EACH_OWN (branch, *handlers, "if")
             if (glbp_site_passes_in(branch, GLBP_READS) || glbp_site_passes_in(branch, GLBP_WRITES))
                 glbp_findings_quote(findings, glbp_nginx_added_header(branch, header));
     }
@@ -61,13 +61,14 @@ static bool may_set_headers(const struct glbp_directive *directive)
            glbp_text_starts(directive->words[0], "header_filter_by_lua");
 }
 
-static void check_hidden(const struct glbp_site *site, struct glbp_findings *findings)
+static void check_hidden(const struct glbp_site *site, const struct glbp_directive *const *handlers,
+                         struct glbp_findings *findings)
 {
     if (glbp_site_find(site, may_set_headers) != NULL)
         return;
-    GLBP_EACH_API (api, site)
-        if (api->pass != NULL && hides(api->location, GLBP_ALLOW_ORIGIN))
-            glbp_findings_quote(findings, find_bare_post(api->location));
+    for (; *handlers != NULL; handlers++)
+        if (glbp_nginx_pass(*handlers) != NULL && hides(*handlers, GLBP_ALLOW_ORIGIN))
+            glbp_findings_quote(findings, find_bare_post(*handlers));
     glbp_findings_report(
         findings, GLBP_FINDING_PROBLEM,
         "nginx hides the BFF's " GLBP_ALLOW_ORIGIN
@@ -77,9 +78,11 @@ static void check_hidden(const struct glbp_site *site, struct glbp_findings *fin
 
 void glbp_check_cors(const struct glbp_site *site, struct glbp_findings *findings)
 {
-    check_doubled(site, GLBP_ALLOW_ORIGIN, findings);
-    check_doubled(site, GLBP_ALLOW_CREDENTIALS, findings);
-    check_hidden(site, findings);
+    const struct glbp_directive **handlers = glbp_routes_handlers(site);
+    check_doubled(handlers, GLBP_ALLOW_ORIGIN, findings);
+    check_doubled(handlers, GLBP_ALLOW_CREDENTIALS, findings);
+    check_hidden(site, handlers, findings);
+    free(handlers);
 }
 
 /* ---- Facts. ---- */

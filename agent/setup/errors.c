@@ -126,6 +126,30 @@ static void quote_headers_beside_limit(const struct glbp_site *site,
             glbp_findings_quote(findings, header);
 }
 
+/* Whether the line hands the request to a program, or to another location that may. */
+static bool hands_over(const struct glbp_directive *line)
+{
+    const char *name = line->words[0], *last = glbp_nginx_last_word(line);
+    return glbp_text_ends(name, "_pass") || glbp_text_starts(name, "content_by_lua") ||
+           glbp_nginx_is(line, "js_content perl") ||
+           (glbp_nginx_is(line, "try_files") && last[0] != '=') ||
+           (glbp_nginx_is(line, "rewrite") && strcmp(last, "last") == 0);
+}
+
+static bool takes_uploads(const struct glbp_directive *location)
+{
+    GLBP_EACH_CHILD (each, location) {
+        if (hands_over(each))
+            return true;
+        if (glbp_nginx_is(each, "if limit_except"))
+            GLBP_EACH_CHILD (line, each)
+                if (hands_over(line))
+                    return true;
+    }
+    return glbp_nginx_enabled(location, "dav_methods") != NULL ||
+           glbp_nginx_enabled(location, "passenger_enabled") != NULL;
+}
+
 /* The page for 413 takes a location's own headers from its response, at the site's own name too.
  * This quotes those on which an uploader relies. Nobody uploads to a location that only serves
  * files, and one with error pages of its own does not inherit that page. */
@@ -137,10 +161,8 @@ static void quote_upload_headers(const struct glbp_site *site, struct glbp_findi
             continue;
         quote_headers_beside_limit(site, each, findings);
 
-        bool passes = glbp_nginx_pass(each) != NULL ||
-                      glbp_nginx_last_word(glbp_nginx_own(each, "try_files"))[0] == '@';
         const struct glbp_directive *cors = glbp_nginx_added_header(each, GLBP_ALLOW_ORIGIN);
-        if (passes && cors != NULL && has_readable_errors(each) &&
+        if (takes_uploads(each) && cors != NULL && has_readable_errors(each) &&
             glbp_nginx_is(cors->parent, "location"))
             glbp_findings_quote(findings, cors);
     }

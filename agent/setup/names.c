@@ -155,10 +155,14 @@ static void check_host_rules(const struct glbp_site *site, struct glbp_findings 
                          "Let it match the hosts' names too, as in \"if ($host ~ (^|[.])%s$)\", or "
                          "with a further line in a map",
                          site_name, own_name, site_name);
-    glbp_findings_report(&unknown, GLBP_FINDING_NOTE,
-                         "the command cannot evaluate this pattern. If it closes a location at %s, "
-                         "make sure that it does so at %s too.",
-                         site_name, own_name);
+    glbp_findings_report(
+        &unknown, GLBP_FINDING_PROBLEM,
+        "the command cannot evaluate this pattern, so a location that it closes might be open at "
+        "%s. "
+        "List the names instead, as in \"^(a[.]com|b[.]com)$\", without a lookahead or \\b. "
+        "If it applies to %s, let it match the hosts' names too, as in \"(^|[.])%s$\"",
+        own_name, site_name, site_name);
+    findings->problems_n += unknown.problems_n;
     glbp_findings_fini(&unknown);
 }
 

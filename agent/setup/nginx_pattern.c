@@ -10,13 +10,15 @@
 #include "agent/setup/text.h"
 
 /* regcomp() copies what a quantifier repeats, and its work is exponential in the number of anchors
- * and quantifiers. Each of those multiplies a pattern's cost. */
-#define COST_MAX (1U << 16)
+ * and quantifiers. Each of those multiplies a pattern's cost, but alternatives only add theirs. */
+#define COST_MAX  (1U << 16)
+#define DEPTH_MAX 32
 
 struct translation {
     const char *at;
     FILE *out;
-    size_t cost;
+    size_t cost; /* of the current alternative */
+    unsigned depth;
     bool ignores_case;
 };
 
@@ -72,6 +74,8 @@ static bool translate_brackets(struct translation *t)
     return true;
 }
 
+static bool translate_alternatives(struct translation *t);
+
 /* A name, or the mark that a group captures nothing, does not change what it matches. */
 static bool translate_group(struct translation *t)
 {
@@ -82,14 +86,20 @@ static bool translate_group(struct translation *t)
     }
 
     fputc(*t->at++, t->out);
-    if (*t->at != '?')
-        return true;
-    int len = 0;
-    (void)sscanf(t->at, "?%*[P<']%*[A-Za-z0-9_]%*1[>']%n", &len);
-    if (t->at[1] == ':')
-        len = 2;
-    t->at += len;
-    return len > 0;
+    if (*t->at == '?') {
+        int len = 0;
+        (void)sscanf(t->at, "?%*[P<']%*[A-Za-z0-9_]%*1[>']%n", &len);
+        if (t->at[1] == ':')
+            len = 2;
+        if (len == 0)
+            return false;
+        t->at += len;
+    }
+    if (++t->depth > DEPTH_MAX || !translate_alternatives(t) || *t->at != ')')
+        return false;
+    t->depth--;
+    fputc(*t->at++, t->out);
+    return true;
 }
 
 /* A lazy quantifier matches the same texts as a greedy one. */
@@ -131,6 +141,23 @@ static bool translate_next(struct translation *t)
     }
 }
 
+/* Stops at the end of the pattern, or of the current group. */
+static bool translate_alternatives(struct translation *t)
+{
+    size_t outer_cost = t->cost, earlier_cost = 0;
+    t->cost = 1;
+    while (*t->at != '\0' && *t->at != ')') {
+        if (*t->at == '|') {
+            earlier_cost += t->cost - 1;
+            t->cost = 1;
+        }
+        if (!translate_next(t) || earlier_cost + t->cost > COST_MAX / outer_cost)
+            return false;
+    }
+    t->cost = outer_cost * (earlier_cost + t->cost);
+    return true;
+}
+
 enum glbp_verdict glbp_nginx_matches(const char *pattern, bool ignores_case, const char *text)
 {
     char *posix = NULL;
@@ -139,9 +166,8 @@ enum glbp_verdict glbp_nginx_matches(const char *pattern, bool ignores_case, con
                             .out = glbp_setup_require(open_memstream(&posix, &len)),
                             .cost = 1 + strlen(pattern) / 8,
                             .ignores_case = ignores_case};
-    bool is_known = strlen(pattern) < GLBP_NGINX_WORD_SIZE - 1;
-    while (is_known && *t.at != '\0')
-        is_known = translate_next(&t) && t.cost <= COST_MAX;
+    bool is_known = strlen(pattern) < GLBP_NGINX_PATTERN_SIZE - 1 && translate_alternatives(&t) &&
+                    *t.at == '\0';
     is_known &= fclose(t.out) == 0;
 
     enum glbp_verdict verdict = GLBP_VERDICT_UNKNOWN;

@@ -5,8 +5,11 @@
 
 #include "agent/setup/nginx_tree.h"
 
-/* Longer names, addresses and patterns are truncated. */
+/* Longer names and addresses are truncated. */
 #define GLBP_NGINX_WORD_SIZE 512
+
+/* nginx accepts no longer argument. */
+#define GLBP_NGINX_PATTERN_SIZE 4096
 
 /* Whether its name is in a list that spaces separate. */
 bool glbp_nginx_is(const struct glbp_directive *directive, const char *names);
@@ -76,7 +79,7 @@ struct glbp_nginx_condition {
     const char *variable;   /* with its "$" */
     const char *comparison; /* "=", "~" or "~*"; "" for any other condition */
     bool is_negated;
-    char operand[GLBP_NGINX_WORD_SIZE];
+    char operand[GLBP_NGINX_PATTERN_SIZE];
 };
 
 struct glbp_nginx_condition glbp_nginx_condition(const struct glbp_directive *block);

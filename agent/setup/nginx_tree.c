@@ -19,7 +19,8 @@
 
 struct builder {
     struct glbp_nginx_tree *tree;
-    json_t *paths;   /* from a path to its place in the tree's files */
+    json_t *paths;                  /* from a path to its place in the tree's files */
+    struct glbp_nginx_file *sorted; /* copies of those files, by path */
     size_t *parents; /* for each directive; pointers would not survive the array's growth */
     size_t bytes_n;
     const char *excess; /* the limit that was exceeded */
@@ -132,6 +133,28 @@ static int compare_files(const void *a, const void *b)
                   ((const struct glbp_nginx_file *)b)->path);
 }
 
+static void sort_files(struct builder *builder)
+{
+    const struct glbp_nginx_tree *tree = builder->tree;
+    size_t size = tree->files_n * sizeof(*tree->files);
+    builder->sorted = memcpy(glbp_setup_require(malloc(size)), tree->files, size);
+    qsort(builder->sorted, tree->files_n, sizeof(*tree->files), compare_files);
+}
+
+/* The place in `sorted` of the first path that does not come before that prefix. */
+static size_t find_prefix(const struct builder *builder, const char *prefix, size_t len)
+{
+    size_t low = 0, high = builder->tree->files_n;
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (strncmp(builder->sorted[middle].path, prefix, len) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
 static void read_file(struct builder *builder, const struct glbp_nginx_file *file, size_t block,
                       unsigned depth);
 
@@ -146,19 +169,14 @@ static void read_include(struct builder *builder, const char *pattern, size_t bl
         return;
     }
 
-    struct glbp_nginx_file *matches = NULL;
-    size_t n = 0, pattern_len = strlen(pattern);
-    for (size_t i = 0; i < tree->files_n && spend(builder, 1 + pattern_len / 32); i++) {
-        if (fnmatch(pattern, tree->files[i].path, FNM_PATHNAME | FNM_PERIOD) != 0)
-            continue;
-        matches = glbp_setup_grow(matches, n, sizeof(*matches));
-        matches[n++] = tree->files[i];
+    size_t prefix_len = strcspn(pattern, "*?[\\"), cost = 1 + strlen(pattern) / 32;
+    for (size_t i = find_prefix(builder, pattern, prefix_len); i < tree->files_n; i++) {
+        const struct glbp_nginx_file *file = &builder->sorted[i];
+        if (strncmp(file->path, pattern, prefix_len) != 0 || !spend(builder, cost))
+            return;
+        if (fnmatch(pattern, file->path, FNM_PATHNAME | FNM_PERIOD) == 0)
+            read_file(builder, file, block, depth);
     }
-    if (n > 0)
-        qsort(matches, n, sizeof(*matches), compare_files);
-    for (size_t i = 0; i < n; i++)
-        read_file(builder, &matches[i], block, depth);
-    free(matches);
 }
 
 /* Reads up to the brace that closes the block. */
@@ -260,6 +278,7 @@ const char *glbp_nginx_tree_init(struct glbp_nginx_tree *tree, const char *text,
     struct builder builder = {.tree = tree, .paths = glbp_setup_require(json_object())};
     split_files(&builder, text, text + len);
     GLBP_ASSERT(tree->files != NULL);
+    sort_files(&builder);
 
     static char no_name[] = "";
     char **words = glbp_setup_require(malloc(sizeof(*words)));
@@ -270,6 +289,7 @@ const char *glbp_nginx_tree_init(struct glbp_nginx_tree *tree, const char *text,
         link_directives(tree, builder.parents);
 
     free(builder.parents);
+    free(builder.sorted);
     json_decref(builder.paths);
     return builder.excess;
 }

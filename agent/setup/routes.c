@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "agent/setup/memory.h"
+#include "agent/setup/nginx_path.h"
 #include "agent/setup/rules.h"
+#include "agent/setup/text.h"
 
 #define PATH_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._~/-"
 #define NO_SUCH_ROUTE   "glbpd-setup"
@@ -75,8 +77,46 @@ static const struct glbp_directive *find_handler(const struct routes *routes,
     return place >= 0 ? routes->site->apis[place].location : NULL;
 }
 
+const struct glbp_directive **glbp_routes_handlers(const struct glbp_site *site)
+{
+    struct routes routes = find_routes(site);
+    const struct glbp_directive **handlers = NULL;
+    size_t n = 0;
+    for (const struct glbp_directive *each = site->server; each < site->server->end; each++) {
+        if (glbp_site_api_include(each) == NULL && find_handler(&routes, each) != each)
+            continue;
+        handlers = glbp_setup_grow(handlers, n, sizeof(*handlers));
+        handlers[n++] = each;
+    }
+    handlers = glbp_setup_grow(handlers, n, sizeof(*handlers));
+    handlers[n] = NULL;
+    free_routes(&routes);
+    return handlers;
+}
+
+/* Such a script gets every request of the API, and chooses the route by the original path. */
+static bool is_front_controller(const struct glbp_site *site, const struct glbp_directive *handler)
+{
+    const char *script = glbp_nginx_fixed_script(handler);
+    return glbp_site_api_include(handler) != NULL &&
+           glbp_nginx_own(handler, "fastcgi_pass") != NULL &&
+           (handler == site->main_api->location ||
+            (script != NULL && glbp_text_ends(script, "/index.php")));
+}
+
+/* Otherwise, the request could reach a real route. */
+static bool app_sees_suffix(const struct glbp_site *site, const struct glbp_directive *block,
+                            const struct glbp_directive *handler, const char *path)
+{
+    if (block != handler && !glbp_nginx_keeps_suffix(block, path))
+        return false;
+    return is_front_controller(site, handler) ||
+           (glbp_nginx_keeps_suffix(handler, path) && glbp_nginx_fixed_script(handler) == NULL);
+}
+
 /* On the heap, or NULL if no such path is known. */
-static char *find_test_path(const struct glbp_directive *block)
+static char *find_test_path(const struct glbp_site *site, const struct glbp_directive *block,
+                            const struct glbp_directive *handler)
 {
     struct glbp_location location = glbp_nginx_location(block);
     char *start = start_of(block);
@@ -87,18 +127,13 @@ static char *find_test_path(const struct glbp_directive *block)
         start[0] == '/' && (is_plain_prefix || start[1] != '\0') ? start : "/api/");
     free(start);
 
-    if (is_plain_prefix || (location.kind == GLBP_LOCATION_PATTERN &&
-                            glbp_nginx_matches(location.path, false, path) == GLBP_VERDICT_YES))
+    bool matches =
+        is_plain_prefix || (location.kind == GLBP_LOCATION_PATTERN &&
+                            glbp_nginx_matches(location.path, false, path) == GLBP_VERDICT_YES);
+    if (matches && app_sees_suffix(site, block, handler, path))
         return path;
     free(path);
     return NULL;
-}
-
-static bool leads_elsewhere(const struct glbp_site *site, const struct glbp_directive *handler)
-{
-    char target[GLBP_NGINX_WORD_SIZE], bff[GLBP_NGINX_WORD_SIZE];
-    return strcmp(glbp_nginx_target(glbp_nginx_pass(handler), target),
-                  glbp_nginx_target(site->main_api->pass, bff)) != 0;
 }
 
 void glbp_check_routes(const struct glbp_site *site, struct glbp_findings *findings)
@@ -106,11 +141,11 @@ void glbp_check_routes(const struct glbp_site *site, struct glbp_findings *findi
     struct routes routes = find_routes(site);
     GLBP_EACH_INSIDE (each, site->server) {
         const struct glbp_directive *handler = find_handler(&routes, each);
-        if (handler == NULL || !leads_elsewhere(site, handler) ||
+        if (handler == NULL || !glbp_site_leads_elsewhere(site, glbp_nginx_pass(handler)) ||
             glbp_nginx_location(each).kind == GLBP_LOCATION_NAMED ||
             glbp_nginx_added_header(handler, GLBP_ALLOW_ORIGIN) != NULL)
             continue;
-        char *path = find_test_path(each);
+        char *path = find_test_path(site, each, handler);
         if (path == NULL)
             glbp_findings_quote(findings, each);
         free(path);
@@ -130,7 +165,7 @@ void glbp_routes_print_facts(const struct glbp_site *site, FILE *out)
     json_t *lines = json_object();
     GLBP_EACH_INSIDE (each, site->server) {
         const struct glbp_directive *handler = find_handler(&routes, each);
-        char *path = handler != NULL ? find_test_path(each) : NULL;
+        char *path = handler != NULL ? find_test_path(site, each, handler) : NULL;
         if (path == NULL)
             continue;
 
@@ -138,9 +173,10 @@ void glbp_routes_print_facts(const struct glbp_site *site, FILE *out)
         glbp_findings_init(&quoter, NULL);
         glbp_findings_quote(&quoter, each);
         char *quote = glbp_findings_take_quotes(&quoter);
-        char *line =
-            glbp_setup_format("%s %s %s %s", path, leads_elsewhere(site, handler) ? "other" : "bff",
-                              glbp_site_api_include(handler) != NULL ? "true" : "false", quote);
+        char *line = glbp_setup_format(
+            "%s %s %s %s", path,
+            glbp_site_leads_elsewhere(site, glbp_nginx_pass(handler)) ? "other" : "bff",
+            glbp_site_api_include(handler) != NULL ? "true" : "false", quote);
         glbp_setup_table_add(lines, line, 0);
         glbp_findings_fini(&quoter);
         free(line);

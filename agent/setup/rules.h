@@ -22,6 +22,10 @@ void glbp_cors_print_facts(const struct glbp_site *site, FILE *out);
 void glbp_check_routes(const struct glbp_site *site, struct glbp_findings *findings);
 void glbp_routes_print_facts(const struct glbp_site *site, FILE *out);
 
+/* The blocks with the API's include, and the other locations that pass on requests for its paths.
+ * The array is on the heap, and ends with NULL. */
+const struct glbp_directive **glbp_routes_handlers(const struct glbp_site *site);
+
 /* names.c: what the hosts' names change. */
 void glbp_check_names(const struct glbp_site *site, struct glbp_findings *findings);
 

@@ -49,22 +49,39 @@ static void add_port(json_t *ports, const char *address)
         glbp_setup_table_add(ports, colon + 1, 0);
 }
 
+static bool is_primary(const struct glbp_directive *server)
+{
+    return !glbp_nginx_has_word(server, "down") && !glbp_nginx_has_word(server, "backup");
+}
+
 json_t *glbp_site_ports(const struct glbp_api *api)
 {
     json_t *ports = json_object();
     if (api == NULL || !glbp_nginx_is(api->pass, "proxy_pass"))
         return ports;
-    GLBP_EACH_OWN (server, api->upstream, "server")
-        if (glbp_nginx_is_loopback(glbp_nginx_word(server, 1)) &&
-            !glbp_nginx_has_word(server, "down"))
+    const struct glbp_directive *first = NULL;
+    GLBP_EACH_OWN (server, api->upstream, "server") {
+        if (!is_primary(server))
+            continue;
+        if (first == NULL)
+            first = server;
+        if (glbp_nginx_is_loopback(glbp_nginx_word(server, 1)))
             add_port(ports, glbp_nginx_word(server, 1));
+    }
 
     char target[GLBP_NGINX_WORD_SIZE];
     if (api->upstream == NULL)
         add_port(ports, glbp_nginx_target(api->pass, target));
     else if (json_object_size(ports) == 0)
-        add_port(ports, glbp_nginx_word(glbp_nginx_own(api->upstream, "server"), 1));
+        add_port(ports, glbp_nginx_word(first, 1));
     return ports;
+}
+
+bool glbp_site_leads_elsewhere(const struct glbp_site *site, const struct glbp_directive *pass)
+{
+    char target[GLBP_NGINX_WORD_SIZE], bff[GLBP_NGINX_WORD_SIZE];
+    return strcmp(glbp_nginx_target(pass, target), glbp_nginx_target(site->main_api->pass, bff)) !=
+           0;
 }
 
 static bool has_port(const struct glbp_api *api, const char *port)
@@ -75,23 +92,13 @@ static bool has_port(const struct glbp_api *api, const char *port)
     return result;
 }
 
-/* The first with the port of --health. Otherwise the first, unless its path lies below another's,
- * as /api/search does below /api/. */
+/* The first with the port of --health, or else the first. */
 static const struct glbp_api *choose_main_api(const struct glbp_site *site)
 {
     GLBP_EACH_API (api, site)
         if (has_port(api, site->options->health_port))
             return api;
-
-    const struct glbp_api *best = site->apis;
-    GLBP_EACH_API (api, site) {
-        struct glbp_location location = glbp_nginx_location(api->location);
-        const char *path = glbp_nginx_location(best->location).path;
-        if (location.kind == GLBP_LOCATION_PREFIX && strlen(location.path) > 1 &&
-            glbp_text_starts(path + (path[0] == '^'), location.path))
-            best = api;
-    }
-    return best;
+    return site->apis;
 }
 
 static void add_api(struct glbp_site *site, const struct glbp_directive *location)

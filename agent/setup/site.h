@@ -67,7 +67,10 @@ const struct glbp_directive *glbp_site_find(const struct glbp_site *site,
                                             bool (*test)(const struct glbp_directive *));
 
 /* The ports at which this host may run the BFF, as the keys of a new table. Without a local server,
- * that is the first one's. `api` may be NULL. */
+ * that is the first one's. A backup server does not count. `api` may be NULL. */
 json_t *glbp_site_ports(const struct glbp_api *api);
+
+/* Whether that proxy_pass has another target than that of `main_api`, which must exist. */
+bool glbp_site_leads_elsewhere(const struct glbp_site *site, const struct glbp_directive *pass);
 
 #endif

@@ -109,9 +109,24 @@ static const struct glbp_directive *find_reuse(const struct glbp_site *site,
     return reuses_by_default(site, api) ? api->upstream : NULL;
 }
 
+static void note_several_targets(const struct glbp_site *site, struct glbp_findings *findings)
+{
+    if (site->options->health_port[0] != '\0')
+        return;
+    GLBP_EACH_API (api, site)
+        if (api->pass != NULL && site->main_api->pass != NULL &&
+            glbp_site_leads_elsewhere(site, api->pass))
+            glbp_findings_quote(findings, site->main_api->pass);
+    glbp_findings_report(findings, GLBP_FINDING_NOTE,
+                         "the API's locations lead to several servers, and the command takes this "
+                         "first one for the BFF. "
+                         "If another is the BFF, pass its health route as --health.");
+}
+
 void glbp_check_upstreams(const struct glbp_site *site, struct glbp_findings *findings)
 {
     check_localhost(site, findings);
+    note_several_targets(site, findings);
 
     GLBP_EACH_API (api, site)
         if (leads_to_other_hosts(api->upstream))
@@ -131,14 +146,23 @@ void glbp_check_upstreams(const struct glbp_site *site, struct glbp_findings *fi
 
 /* ---- Facts. ---- */
 
+static bool has_backup(const struct glbp_directive *upstream)
+{
+    GLBP_EACH_OWN (server, upstream, "server")
+        if (glbp_nginx_has_word(server, "backup"))
+            return true;
+    return false;
+}
+
 /* While one of several local copies runs, the API works, so /health must take the same way. With a
- * server on another host, that way would make a dead BFF look healthy. */
+ * server on another host, or a backup such as a maintenance page, that way would make a dead BFF
+ * look healthy. */
 static const char *find_health_upstream(const struct glbp_api *api)
 {
     const struct glbp_directive *first =
         api != NULL ? glbp_nginx_own(api->upstream, "server") : NULL;
     if (first == NULL || first->namesake == NULL || leads_to_other_hosts(api->upstream) ||
-        !glbp_text_starts(glbp_nginx_word(api->pass, 1), "http://"))
+        has_backup(api->upstream) || !glbp_text_starts(glbp_nginx_word(api->pass, 1), "http://"))
         return "";
     return glbp_nginx_word(api->upstream, 1);
 }
@@ -147,5 +171,6 @@ void glbp_upstreams_print_facts(const struct glbp_site *site, FILE *out)
 {
     const struct glbp_api *api = site->main_api;
     glbp_fact_list(out, "bff_ports", glbp_site_ports(api), ' ');
-    glbp_fact_text(out, "health_upstream", find_health_upstream(api));
+    bool is_health_given = site->options->health_port[0] != '\0';
+    glbp_fact_text(out, "health_upstream", is_health_given ? "" : find_health_upstream(api));
 }

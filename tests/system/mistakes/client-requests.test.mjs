@@ -27,7 +27,9 @@ describe('glbpd-setup --client', SIDE_BY_SIDE, () => {
     assert.equal((await ask(host, `${OWN}/api/order?1`, `-d x ${FROM_PAGE}`)).match(/^Access-Control-Allow-Origin: /gm).length, 1);
   });
 
-  clientTrial('names a location whose server sends no CORS headers, and requests none of its routes', {}, async ([host]) => {
+  clientTrial('names a location whose server sends no CORS headers, and requests none of its routes', {
+    options: { health: 'http://127.0.0.1:3000/health' },
+  }, async ([host]) => {
     const useSearch = (lines, server) => useSite(host, siteFile({ http: searchServer(lines), server }));
     await useSearch('return 200 found;', `location /api/search { ${API_INCLUDE} ${TO_SEARCH} }`);
     await restores(host, () => fails(host, {}, /"location \/api\/search" \(\S+shop\.conf:8\): .* returns 200 without the header "Access-Control-Allow-Origin/, UNDONE));

@@ -3,6 +3,9 @@
 
 #include "tests/unit/setup/fixture.h"
 
+#define FOUR(text) text text text text
+#define NAMES      FOUR(FOUR("^a\\.example\\.com$|^(www\\.)?b\\.example\\.com$|"))
+
 static const struct {
     const char *pattern;
     enum glbp_verdict verdict; /* for bff-1.shop.example.com */
@@ -16,6 +19,10 @@ static const struct {
     {"^[^.]+\\.example", GLBP_VERDICT_NO},
     {"^BFF", GLBP_VERDICT_NO},
     {"(?i)^BFF", GLBP_VERDICT_YES},
+    {NAMES "^shop\\.example\\.com$", GLBP_VERDICT_NO},
+    {"(" NAMES "^bff-1\\.shop\\.example\\.com$)", GLBP_VERDICT_YES},
+    {FOUR(FOUR("(^|$)")), GLBP_VERDICT_UNKNOWN},
+    {"a)", GLBP_VERDICT_UNKNOWN},
     {"^(?!www\\.)", GLBP_VERDICT_UNKNOWN},
     {"(?<=a)b", GLBP_VERDICT_UNKNOWN},
     {"(f)\\1", GLBP_VERDICT_UNKNOWN},

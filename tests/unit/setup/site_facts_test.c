@@ -11,6 +11,11 @@
 #define PLACE     " (" MAIN_FILE ":1)"
 #define API_ROUTE "api_routes='/api/glbpd-setup bff true \"location /api/\"" PLACE
 
+#define BACKUP          "upstream bff { server 127.0.0.1:8099 backup; server 127.0.0.1:3000; }"
+#define SCRIPT(name)    "fastcgi_param SCRIPT_FILENAME /www/" name "; fastcgi_pass 127.0.0.1:9000;"
+#define UNTESTED(lines) {{.server = "location /api/a { " lines " }"}, API_ROUTE "'"}
+#define TESTED(lines)   {{.pass = lines}, API_ROUTE "'"}
+
 static const struct {
     struct layout layout;
     const char *fact;
@@ -49,7 +54,12 @@ static const struct {
     {{.http = COPIES, .pass = TO_BFF}, "health_upstream='bff'"},
     {{.http = SPREAD, .pass = TO_BFF}, "bff_ports='9001'"},
     {{.http = SPREAD, .pass = TO_BFF}, "health_upstream=''"},
-    {{.above = "location /api/search { " API_INCLUDE SEARCH " }"}, "bff_ports='3000'"},
+    {{.above = "location /api/search { " API_INCLUDE SEARCH " }"}, "bff_ports='3001'"},
+    {{.http = BACKUP, .pass = TO_BFF}, "bff_ports='3000'"},
+    {{.http = BACKUP, .pass = TO_BFF}, "health_upstream=''"},
+    {{.http = "upstream bff { server 127.0.0.1:8099 backup; server unix:/a; }", .pass = TO_BFF},
+     "bff_ports=''"},
+    {{.http = COPIES, .pass = TO_BFF, .health_port = "9001"}, "health_upstream=''"},
     {{.server = "location /b { " API_INCLUDE SEARCH " }", .health_port = "3001"},
      "bff_ports='3001'"},
 
@@ -61,6 +71,21 @@ static const struct {
      API_ROUTE "\n/v2/glbpd-setup bff true \"location ~ ^/v2/(.*)\"" PLACE "'"},
     {{.server = "location / { try_files $uri @a; } location @a { " API_INCLUDE PASS " }"},
      API_ROUTE "\n/glbpd-setup bff true \"location /\"" PLACE "'"},
+
+    UNTESTED("rewrite ^ /jobs/run break;" PASS),
+    UNTESTED("if ($b) { rewrite ^/api/(a)(.*) /jobs/$1?b=$2 break; }" PASS),
+    UNTESTED("rewrite ^/api/(.*) /b/$1; rewrite ^/b/ /run break;" PASS),
+    UNTESTED("proxy_pass http://127.0.0.1:3000/purge$is_args$args;"),
+    UNTESTED("proxy_pass http://127.0.0.1:3000/purge?key=;"),
+    UNTESTED("try_files $uri /run;" PASS),
+    UNTESTED(SCRIPT("cron.php")),
+    UNTESTED(API_INCLUDE SCRIPT("cron.php")),
+    TESTED("rewrite ^/api/(.*)$ /$1 break;" PASS),
+    TESTED("rewrite ^/(?:api|b)(/(?<rest>.*))?$ /$rest break;" PASS),
+    TESTED("rewrite ^/api/old$ /new break; rewrite ^ /b permanent;" PASS),
+    TESTED("proxy_pass http://127.0.0.1:3000$request_uri;"),
+    TESTED("proxy_pass http://$name:$port;"),
+    TESTED(SCRIPT("app.php")),
 
     {{}, "buffer_bytes='8192'"},
     {{.http = "proxy_buffer_size 4k;"}, "buffer_bytes=''"},

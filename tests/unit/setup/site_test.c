@@ -2,6 +2,7 @@
  * none. */
 #include <stdcountof.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "agent/setup/memory.h"
 #include "tests/unit/setup/fixture.h"
@@ -14,11 +15,16 @@
 #define CURRENT           "nginx version: nginx/1.29.10 (Ubuntu)"
 #define KEEPS_PAGE        "error_page 502 @glbpd;"
 
-#define TWICE      "problem |browsers would get this header twice"
-#define BARE_POST  "|adds none to the response to a POST"
-#define WOULD_OPEN "problem |would be open at bff-1.shop.example.com"
-#define NO_RETRY   "|nginx does not tell the client"
-#define MOVE_DOWN  "problem \"if |below the closing brace"
+#define TO_OTHER       "proxy_pass http://127.0.0.1:1;"
+#define UPLOADS(lines) {.server = "location /b { " ALLOW lines " }"}
+
+#define UNKNOWN_PATTERN "problem |cannot evaluate this pattern|List the names"
+#define KEEPS_413       "note \"add_header |too large for the API"
+#define TWICE           "problem |browsers would get this header twice"
+#define BARE_POST       "|adds none to the response to a POST"
+#define WOULD_OPEN      "problem |would be open at bff-1.shop.example.com"
+#define NO_RETRY        "|nginx does not tell the client"
+#define MOVE_DOWN       "problem \"if |below the closing brace"
 
 static const struct {
     struct layout layout;
@@ -65,6 +71,8 @@ static const struct {
     {{.api = HIDE "more_set_headers 'Access-Control-Allow-Origin: *';"}, NULL},
 
     /* routes.c */
+    {{.server = "location /api/cron { rewrite ^ /jobs/run break; " TO_OTHER " }"},
+     "note \"location /api/cron\"|cannot be tested"},
     {{.server = "location = /api/search { proxy_pass http://127.0.0.1:1; }"},
      "note \"location = /api/search\"|cannot be tested"},
     {{.server = "location ~ ^/api/\\d+ { proxy_pass http://127.0.0.1:1; }"},
@@ -84,7 +92,13 @@ static const struct {
     {{.server = "if ($host != shop.example.com) { return 444; } if ($host ~ "
                 "(^|[.])shop.example.com$) { return 404; }"},
      NULL},
-    {{.server = "if ($host ~ ^(?!www)) { return 404; }"}, "note |cannot evaluate this pattern"},
+    {{.server = "if ($host ~ ^(?!www)) { return 404; }"}, UNKNOWN_PATTERN},
+    {{.http = "map $host $public { ~\\bshop 1; }", .server = CLOSED}, UNKNOWN_PATTERN},
+    {{.http = "map $host $public { ~\\bshop 1; .shop.example.com 1; }", .server = CLOSED}, NULL},
+    {{.server = "if ($host ~ ^(a[.]com|b[.]com)$) { return 404; }"}, NULL},
+    {{.server = "if ($host ~ ^a$|^b$|^c$|^d$|^e$|^f$|^shop.example.com$) { return 404; }"},
+     WOULD_OPEN},
+    {{.server = "if ($host ~ ^a$|^b$|^c$|^d$|^e$|^f$|^blog.example.com$) { return 404; }"}, NULL},
     {{.http = "map $host $Public { shop.example.com 1; }", .server = CLOSED}, WOULD_OPEN},
     {{.http = "map $host $public { ~^shop 1; }", .server = "set $a x${public}y;"}, WOULD_OPEN},
     {{.http = "map $host $public { shop.example.com 1; *.shop.example.com 1; }", .server = CLOSED},
@@ -122,6 +136,9 @@ static const struct {
     {{.http = UPSTREAM("keepalive 0;"), .pass = TO_BFF, .nginx = CURRENT}, NULL},
     {{.http = UPSTREAM(""), .pass = TO_BFF "proxy_http_version 1.0;", .nginx = CURRENT}, NULL},
     {{.nginx = CURRENT}, NULL},
+    {{.above = "location /api/v2/ { " API_INCLUDE TO_OTHER " }"},
+     "note \"proxy_pass http://127.0.0.1:1\"|--health"},
+    {{.above = "location /api/v2/ { " API_INCLUDE TO_OTHER " }", .health_port = "3000"}, NULL},
 
     /* errors.c */
     {{.server = "mirror /copy;"}, "note \"mirror /copy\"" NO_RETRY},
@@ -144,6 +161,12 @@ static const struct {
     {{.server = "location /b { " ALLOW " proxy_pass http://10.0.0.2; }"},
      "note \"add_header |too large for the API"},
     {{.server = "location /fonts { " ALLOW " }"}, NULL},
+    {UPLOADS("try_files $uri /index.php?$args;"), KEEPS_413},
+    {UPLOADS("dav_methods PUT;"), KEEPS_413},
+    {UPLOADS("content_by_lua_block { a() }"), KEEPS_413},
+    {UPLOADS("js_content a.b;"), KEEPS_413},
+    {UPLOADS("if ($a) { rewrite ^ /index.php last; }"), KEEPS_413},
+    {UPLOADS("try_files $uri =404; dav_methods off;"), NULL},
     {{.server = "location /b { " ALLOW " error_page 404 /a; proxy_pass http://10.0.0.2; }"}, NULL},
     {{.api = "client_max_body_size 2m; add_header X-Largest 2m always;"},
      "note \"add_header X-Largest|too large for the API"},
@@ -170,6 +193,19 @@ static const struct {
 START_TEST(each_rule_finds_its_lines_and_no_others)
 {
     assert_line(findings_of(&rows[_i].layout), rows[_i].finding);
+}
+END_TEST
+
+#define ORDER(lines) &(struct layout){.server = "location = /api/order { " lines PASS " }"}
+
+START_TEST(the_cors_rules_cover_a_handler_without_the_include)
+{
+    ck_assert_ptr_nonnull(strstr(findings_of(ORDER(IF("POST", ALLOW))), "this header twice"));
+    ck_assert_ptr_nonnull(strstr(findings_of(ORDER(HIDE IF("GET", ALLOW))), "adds none to the"));
+    assert_line(findings_of(ORDER(HIDE IF("POST", ALLOW))), "note |leads to the BFF too");
+    assert_line(findings_of(&(struct layout){.server = "location /wiki { " IF("POST", ALLOW)
+                                                 TO_OTHER " }"}),
+                NULL);
 }
 END_TEST
 
@@ -208,6 +244,7 @@ Suite *site_suite(void)
     Suite *suite = suite_create("site");
     TCase *tcase = tcase_create("site");
     tcase_add_loop_test(tcase, each_rule_finds_its_lines_and_no_others, 0, countof(rows));
+    tcase_add_test(tcase, the_cors_rules_cover_a_handler_without_the_include);
     tcase_add_test(tcase, an_include_that_is_missing_or_misplaced_is_a_problem);
     tcase_add_test(tcase, a_finding_quotes_at_most_twenty_lines);
     suite_add_tcase(suite, tcase);

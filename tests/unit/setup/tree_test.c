@@ -128,6 +128,28 @@ START_TEST(counts_a_file_for_each_include)
 }
 END_TEST
 
+/* A wildcard that tried every path would exceed the limit. */
+START_TEST(a_wildcard_tries_only_the_paths_with_its_prefix)
+{
+    char *text;
+    size_t len, domains_n = 6000;
+    FILE *out = glbp_setup_require(open_memstream(&text, &len));
+    fputs(HEADING("/n/main") "include sites/*;\n", out);
+    for (size_t i = 0; i < domains_n; i++)
+        fprintf(out,
+                HEADING("/n/sites/%zu") "include d/%zu/a*; include d/%zu/b*;\n" HEADING(
+                    "/n/d/%zu/a") "a;\n",
+                i, i, i, i);
+    ck_assert_int_eq(fclose(out), 0);
+
+    struct glbp_nginx_tree tree;
+    ck_assert_pstr_eq(glbp_nginx_tree_init(&tree, text, len), NULL);
+    ck_assert_uint_eq(tree.directives->children_n, 1 + 3 * domains_n);
+    glbp_nginx_tree_fini(&tree);
+    free(text);
+}
+END_TEST
+
 static const char *facts_of_text(const char *text,
                                  void (*print)(const struct glbp_nginx_tree *, FILE *))
 {
@@ -170,6 +192,7 @@ Suite *tree_suite(void)
     tcase_add_test(tcase, refuses_what_nests_too_deep);
     tcase_add_test(tcase, refuses_too_many_directives);
     tcase_add_test(tcase, counts_a_file_for_each_include);
+    tcase_add_test(tcase, a_wildcard_tries_only_the_paths_with_its_prefix);
     tcase_add_test(tcase, lists_what_a_reload_would_read_in_the_quotes_of_the_shell);
     tcase_add_test(tcase, reads_the_health_file_in_any_layout);
     tcase_set_timeout(tcase, 300);
