@@ -57,7 +57,8 @@ describe.each(TRANSPORTS)('with %s', (transport) => {
       for (const seed of SEEDS) {
         const { world, glbp } = await afterDeploy(seed, weights)
         for (const host of ['http://g1', 'http://g2']) world.hosts.set(host, 'down')
-        await Promise.allSettled([request(glbp, transport, { method: 'POST' }), world.pass(2)])
+        // Only a failure shows that a gateway has crashed, so each one in rotation costs a POST.
+        for (let left = weights.filter(Boolean).length; left > 0; left--) await Promise.allSettled([request(glbp, transport, { method: 'POST' }), world.pass(2)])
         expect((await Promise.all([request(glbp, transport, { method: 'POST' }), world.pass(3000)]))[0]).toBe(200)
       }
     })

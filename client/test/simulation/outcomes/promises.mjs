@@ -67,10 +67,10 @@ const stateIn = (pool, host) => pool?.gateways.find(({ id }) => id === host)?.st
 
 /**
  * Whether the tab knew of a drain that is still in effect, both at the app's call and at this attempt. An old pool is no knowledge, since its hosts
- * may belong to others by now. Nor is a stored pool that no agent has confirmed, if a move would log the user out, because the drain may have ended.
+ * may belong to others by now. Nor is a stored pool that no agent has confirmed to this tab, if a move would log the user out, because the drain may have ended.
  */
 function knowsOfDrain(history, { request, host, pool, from }) {
-  const isCurrent = request.polledAt > from - OLD_POOL_MS && (history.setup.sharedSessions || request.polledAt >= request.tab.from)
+  const isCurrent = request.polledAt > from - OLD_POOL_MS && (history.setup.sharedSessions || request.isPoolConfirmed)
   return isCurrent && [request.pool, pool].every((one) => stateIn(one, host) === 'draining') && history.any(['drain'], from, from, host)
 }
 

@@ -161,6 +161,7 @@ export class Shop extends Tab {
     const request = {
       name: `${method} ${id} of ${this.name}`, tab: this, step, method, path, workMs: flags.includes('slow') ? SLOW_MS : 0,
       from: clock.now, to: Infinity, firstTurn: history.turn, attempts: [], pool: this.glbp?.pool, polledAt: history.polledAt,
+      isPoolConfirmed: history.confirmedTabs.has(this),
     }
     history.requests.push(request)
     const settle = ({ status, etag, error }) => {
