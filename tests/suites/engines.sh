@@ -18,8 +18,12 @@ has_no_link_local_address() {
 run() {
     if [ "$1" = network ]; then
         check "the browsers' network has no link-local address" has_no_link_local_address
-    elif [[ $1 == slow-link || $1 == csp || $1 == outcomes ]]; then
-        tests/support/browser/isolate node --test --test-reporter=tap "tests/system/browser/$1.test.mjs"
+    elif [ "$1" = slow-link ]; then
+        tests/support/browser/isolate node --test --test-reporter=tap tests/system/browser/slow-link.test.mjs
+    elif [ "$1" = csp ]; then
+        tests/support/browser/isolate node --test --test-reporter=tap tests/system/browser/csp.test.mjs
+    elif [ "$1" = outcomes ]; then
+        tests/support/browser/isolate node --test --test-reporter=tap tests/system/browser/outcomes.test.mjs
     elif [[ $1 == page-load-* ]]; then
         tests/support/browser/isolate env ENGINE="${1#page-load-}" node --test --test-reporter=tap tests/system/browser/page-load.test.mjs
     else
