@@ -221,6 +221,16 @@ for (const table of ['policies', 'pages'])
   for (const [i, { policy, html }] of JSON.parse(readFileSync(join(GOLDEN, `../unit/doctor/${table}.json`), 'utf8')).entries())
     put('page', `${table}-${i}`, policy ?? html);
 
+// ---- what glbpd-setup reads: the output of nginx -T, for a site that includes one of our nginx files ----
+const NGINX = join(GOLDEN, '../../deploy/install/nginx');
+for (const name of readdirSync(NGINX).filter((file) => file.endsWith('.conf'))) {
+  put('nginx', name, `# configuration file /etc/nginx/nginx.conf:
+http { server { listen 443 ssl; server_name shop.example.com; include ${name}; } }
+
+# configuration file /etc/nginx/${name}:
+${readFileSync(join(NGINX, name), 'utf8')}`);
+}
+
 // ---- the forwarder ----
 const fromHex = (text) => Buffer.from(text.replaceAll(' ', ''), 'hex');
 put('arp', 'announcement', fromHex('0001 0800 06 04 0001 020000000001 0a000065 66a3e08900b1 0a000065'));
