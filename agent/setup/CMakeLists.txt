@@ -1,11 +1,14 @@
 add_library(glbp-setup STATIC
     buffers.c
     command.c
+    config_change.c
+    config_edit.c
     config_facts.c
     cors.c
     errors.c
     findings.c
     includes.c
+    jsonc_edit.c
     limits.c
     listen.c
     memory.c

@@ -10,6 +10,7 @@
 #include "agent/base/libcurl.h"
 #include "agent/cli/service.h"
 #include "agent/doctor/doctor.h"
+#include "agent/setup/config_edit.h"
 #include "agent/setup/config_facts.h"
 #include "agent/setup/listen.h"
 #include "agent/setup/memory.h"
@@ -66,6 +67,12 @@ static bool print_health_facts(struct call *call)
     return true;
 }
 
+static bool print_include_facts(struct call *call)
+{
+    glbp_nginx_print_include_facts(&call->tree, stdout);
+    return true;
+}
+
 static bool judge_listen(struct call *call)
 {
     struct glbp_setup_options options = options_of(call);
@@ -115,27 +122,43 @@ static bool print_config_facts(struct call *call)
     return true;
 }
 
-/* The file does not exist yet, so the errors lose their places, which end at the first space. */
-static bool judge_new_config(struct call *call)
+static bool save(const char *path, const struct glbp_editor *editor)
 {
-    char *text;
-    size_t len;
-    FILE *errors = glbp_setup_require(open_memstream(&text, &len));
-    struct glbp_config *config = NULL;
-    glbp_dumps_disable();
-    (void)glbp_config_parse(call->input, call->input_len, "-", errors, &config);
-    glbp_config_unref(config);
-    if (fclose(errors) != 0)
-        glbp_setup_require(NULL);
+    FILE *file = fopen(path, "we");
+    bool is_written = file != NULL && fwrite(editor->text, 1, editor->len, file) == editor->len;
+    if (file != NULL && fclose(file) == 0 && is_written)
+        return true;
+    perror(path);
+    return false;
+}
 
-    const char *first = strchr(text, ' ');
-    if (first != NULL)
-        glbp_findings_add(&call->findings, GLBP_FINDING_PROBLEM,
-                          "the agent would reject the " GLBP_CONFIG_PATH
-                          " that these arguments give on this host:%.*s",
-                          (int)strcspn(first, "\n"), first);
-    free(text);
-    return true;
+static bool edit_config(struct call *call)
+{
+    const struct glbp_wanted wanted = {
+        .key = argument(call, "key"),
+        .key_for_now = argument(call, "key_for_now"),
+        .new_peers = argument(call, "new_peers"),
+        .removed_peers = argument(call, "removed_peers"),
+        .leaves = strcmp(argument(call, "leaves"), "true") == 0,
+        .address = argument(call, "address"),
+        .site_port = argument(call, "site_port"),
+        .site_ports = argument(call, "site_ports"),
+        .site_check = argument(call, "site_check"),
+        .url = argument(call, "url"),
+        .url_for_clones = argument(call, "url_for_clones"),
+        .urls = argument(call, "urls"),
+        .pages = argument(call, "pages"),
+        .removed_pages = argument(call, "removed_pages"),
+        .health_port = argument(call, "health_port"),
+    };
+    glbp_dumps_disable();
+    glbp_service_load_environment(GLBP_ENVIRONMENT_FILE);
+    struct glbp_editor editor;
+    (void)glbp_editor_init(&editor, call->input, call->input_len);
+    glbp_config_edit(&editor, &wanted, &call->findings);
+    bool is_saved = save(argument(call, "to"), &editor);
+    glbp_editor_fini(&editor);
+    return is_saved;
 }
 
 static bool print_status_facts(struct call *call)
@@ -181,13 +204,14 @@ static const struct question {
 } QUESTIONS[] = {
     {"nginx-facts", INPUT_NGINX, print_nginx_facts},
     {"health-facts", INPUT_NGINX, print_health_facts},
+    {"include-facts", INPUT_NGINX, print_include_facts},
     {"site-facts", INPUT_NGINX, print_site_facts},
     {"config-facts", INPUT_NONE, print_config_facts},
     {"status-facts", INPUT_NONE, print_status_facts},
     {"judge-listen", INPUT_NGINX, judge_listen},
     {"judge-localhost", INPUT_NGINX, judge_localhost},
     {"judge-site", INPUT_NGINX, judge_site},
-    {"judge-config", INPUT_TEXT, judge_new_config},
+    {"edit-config", INPUT_TEXT, edit_config},
     {"is-pool", INPUT_TEXT, is_pool},
     {"doctor", INPUT_NONE, run_doctor},
 };

@@ -73,6 +73,18 @@ static void print_groups(const struct glbp_config *config, FILE *out)
     glbp_fact_list(out, "config_checked_ports", checked, ' ');
 }
 
+static void print_transport(const struct glbp_transport_config *transport, FILE *out)
+{
+    json_t *peers = json_object();
+    for (size_t i = 0; i < transport->peers_n; i++)
+        if (transport->peers[i].host != NULL)
+            glbp_setup_table_add(peers, transport->peers[i].host, 0);
+    glbp_fact_list(out, "config_peers", peers, ' ');
+    char host[GLBP_ADDR_HOST_SIZE];
+    glbp_fact_text(out, "config_advertise",
+                   transport->advertise_set ? glbp_addr_host(&transport->advertise, host) : "");
+}
+
 static void print_key_files(const struct glbp_config *config, FILE *out)
 {
     json_t *files = json_object();
@@ -109,6 +121,7 @@ void glbp_config_print_facts(const char *path, const char *sample, FILE *out)
 
     static const struct glbp_config empty;
     print_groups(config != NULL ? config : &empty, out);
+    print_transport(config != NULL ? &config->transport : &empty.transport, out);
     print_key_files(config != NULL ? config : &empty, out);
     print_agent_url(config != NULL ? config : &empty, out);
     glbp_config_unref(config);

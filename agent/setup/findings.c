@@ -10,11 +10,11 @@
 
 #define QUOTES_MAX 20 /* further ones are only counted */
 
-/* report.sh reads these. */
+/* reader.sh reads these. */
 static const char *const KIND_NAMES[] = {
-    [GLBP_FINDING_PROBLEM] = "problem",
-    [GLBP_FINDING_LAYOUT] = "layout",
-    [GLBP_FINDING_NOTE] = "note",
+    [GLBP_FINDING_PROBLEM] = "problem", [GLBP_FINDING_LAYOUT] = "layout",
+    [GLBP_FINDING_NOTE] = "note",       [GLBP_FINDING_CHANGE] = "change",
+    [GLBP_FINDING_RESTART] = "restart",
 };
 
 /* A site's text must neither control the terminal nor begin a line of its own. */
@@ -94,7 +94,7 @@ char *glbp_findings_take_quotes(struct glbp_findings *findings)
     fprintf(findings->out, "%s %s%s", KIND_NAMES[kind], quotes, quotes[0] != '\0' ? ": " : "");
     vfprintf(findings->out, format, args);
     fputc('\n', findings->out);
-    findings->problems_n += kind != GLBP_FINDING_NOTE;
+    findings->problems_n += kind == GLBP_FINDING_PROBLEM || kind == GLBP_FINDING_LAYOUT;
 }
 
 void glbp_findings_add(struct glbp_findings *findings, enum glbp_finding_kind kind,

@@ -10,6 +10,8 @@ enum glbp_finding_kind {
     GLBP_FINDING_PROBLEM,
     GLBP_FINDING_LAYOUT, /* a problem, unless the owner sets the host up by hand */
     GLBP_FINDING_NOTE,
+    GLBP_FINDING_CHANGE,  /* to gateway.json */
+    GLBP_FINDING_RESTART, /* names a unit that a change needs to restart */
 };
 
 /* A rule quotes the lines that it concerns, and then reports them. */

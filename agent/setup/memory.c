@@ -14,14 +14,19 @@ void *glbp_setup_require(void *pointer)
     return pointer;
 }
 
-char *glbp_setup_format(const char *format, ...)
+char *glbp_setup_vformat(const char *format, va_list args)
 {
     char *text;
+    return glbp_setup_require(vasprintf(&text, format, args) < 0 ? NULL : text);
+}
+
+char *glbp_setup_format(const char *format, ...)
+{
     va_list args;
     va_start(args, format);
-    int result = vasprintf(&text, format, args);
+    char *text = glbp_setup_vformat(format, args);
     va_end(args);
-    return glbp_setup_require(result < 0 ? NULL : text);
+    return text;
 }
 
 void *glbp_setup_grow(void *items, size_t n, size_t item_size)

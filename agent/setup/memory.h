@@ -3,6 +3,7 @@
 #define GLBP_SETUP_MEMORY_H
 
 #include <jansson.h>
+#include <stdarg.h>
 #include <stddef.h>
 
 /* Returns `pointer`, or exits with an error if it is NULL. */
@@ -10,6 +11,7 @@
 
 /* Like sprintf(), but the result is on the heap. */
 [[gnu::format(printf, 1, 2)]] char *glbp_setup_format(const char *format, ...);
+[[gnu::format(printf, 1, 0)]] char *glbp_setup_vformat(const char *format, va_list args);
 
 /* Returns an array of `n` items with room for one more. It must have come from this function, or
  * be NULL. */

@@ -70,3 +70,13 @@ void glbp_nginx_print_health_facts(const struct glbp_nginx_tree *tree, FILE *out
     glbp_fact_text(out, "file_authority", header_of(pass, "Host"));
     glbp_fact_text(out, "file_scheme", header_of(pass, "X-Forwarded-Proto"));
 }
+
+void glbp_nginx_print_include_facts(const struct glbp_nginx_tree *tree, FILE *out)
+{
+    json_t *names = json_object();
+    GLBP_EACH_OWN (line, tree->directives, "server_name")
+        for (size_t i = 1; i < line->words_n; i++)
+            if (line->words[i][0] != '\0')
+                glbp_setup_table_add(names, line->words[i], 0);
+    glbp_fact_list(out, "file_names", names, ' ');
+}

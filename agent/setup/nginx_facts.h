@@ -12,4 +12,7 @@ void glbp_nginx_print_facts(const struct glbp_nginx_tree *tree, FILE *out);
 /* Prints the arguments from which glbpd-setup wrote glbpd-health.conf, which is the whole tree. */
 void glbp_nginx_print_health_facts(const struct glbp_nginx_tree *tree, FILE *out);
 
+/* Prints the hosts' names in the include glbpd/server.conf, which is the whole tree. */
+void glbp_nginx_print_include_facts(const struct glbp_nginx_tree *tree, FILE *out);
+
 #endif

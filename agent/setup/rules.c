@@ -39,7 +39,9 @@ static void print_directives_in_force(const struct glbp_site *site, FILE *out)
     json_t *names = json_object();
     for (const struct glbp_directive *block = site->server; block != NULL; block = block->parent)
         GLBP_EACH_CHILD (each, block)
-            if (glbp_nginx_is(each, "auth_request mirror limit_req limit_conn server_name"))
+            if (glbp_nginx_is(
+                    each,
+                    "add_header_inherit auth_request mirror limit_req limit_conn server_name"))
                 glbp_setup_table_add(names, each->words[0], 0);
     glbp_fact_list(out, "site_directives", names, ' ');
 }

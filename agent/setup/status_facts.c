@@ -9,12 +9,17 @@
 #include "agent/setup/memory.h"
 #include "agent/setup/text.h"
 
-/* Adds the address without its port. */
-static void add_ip(json_t *ips, const char *address)
+/* The address without its port, on the heap. */
+static char *ip_of(const char *address)
 {
     const char *colon = strrchr(address, ':');
-    char *ip = glbp_setup_require(
+    return glbp_setup_require(
         strndup(address, colon != NULL ? (size_t)(colon - address) : strlen(address)));
+}
+
+static void add_ip(json_t *ips, const char *address)
+{
+    char *ip = ip_of(address);
     glbp_setup_table_add(ips, ip, 0);
     free(ip);
 }
@@ -41,6 +46,38 @@ static void print_members(const json_t *groups, FILE *out)
     glbp_fact_list(out, "heard_ips", heard, ' ');
     glbp_fact_list(out, "forwarding_ips", forwarding, ' ');
     glbp_fact_list(out, "loaded_addresses", addresses, ' ');
+}
+
+/* What the removal of a host needs to know: who has users, and who must be evicted. */
+static void print_rotation(const json_t *status, FILE *out)
+{
+    json_t *serving = json_object(), *lost = json_object();
+    bool is_serving = false;
+    const json_t *group, *gateway;
+    size_t i, k;
+    json_array_foreach(json_object_get(status, "groups"), i, group)
+    {
+        json_array_foreach(json_object_get(group, "gateways"), k, gateway)
+        {
+            const char *node = glbp_fmt_text(gateway, "node");
+            bool has_weight = glbp_fmt_number(gateway, "weight") > 0;
+            is_serving |= has_weight && glbp_fmt_is(status, "node", node);
+            const json_t *member = glbp_fmt_find(group, "members", "node", node);
+            if (member == NULL)
+                continue;
+            char *ip = ip_of(glbp_fmt_text(member, "address"));
+            char *pair = glbp_setup_format("%s=%s", node, ip);
+            if (has_weight)
+                glbp_setup_table_add(serving, ip, 0);
+            if (!glbp_fmt_yes(member, "alive"))
+                glbp_setup_table_add(lost, pair, 0);
+            free(pair);
+            free(ip);
+        }
+    }
+    glbp_fact_flag(out, "is_serving", is_serving);
+    glbp_fact_list(out, "serving_ips", serving, ' ');
+    glbp_fact_list(out, "lost_nodes", lost, ' ');
 }
 
 /* A URL in a pool may have a path, which the origin lacks. */
@@ -72,4 +109,5 @@ void glbp_status_print_facts(const json_t *status, FILE *out)
     glbp_fact_flag(out, "agent_runs", status != NULL);
     print_members(json_object_get(status, "groups"), out);
     print_gateways(glbp_fmt_find(status, "groups", "name", "web"), out);
+    print_rotation(status, out);
 }

@@ -27,12 +27,9 @@ check_room() {
     rm "$work/room"
 }
 
-check_ports() {
-    if lacks_nginx_file; then
-        owner=$(programs_on tcp "$port" | head -n 1)
-        [ -z "$owner" ] || problem "$owner has TCP port $port: choose a free port, and pass it as --port on all hosts"
-    fi
-    check_agent_port
+check_own_health_port() {
+    owner=$(programs_on tcp "$port" | head -n 1)
+    [ -z "$owner" ] || problem "$owner has TCP port $port: choose a free port, and pass it as --port on all hosts"
 }
 
 check_agent_port() {

@@ -11,13 +11,15 @@ must_learn() {
     learn "$@" || die "$(cat "$work/error")"
 }
 
-# judge QUESTION [NAME=VALUE…]: reports the findings.
+# judge QUESTION [NAME=VALUE…]: reports the findings, and records the changes that the answer plans.
 judge() {
     glbpctl for-setup "$@" >"$work/findings" 2>"$work/error" || die "$(cat "$work/error")"
     while read -r kind text; do
         case $kind in
         note) note "$text" ;;
         layout) problem_or_by_hand "$text" ;;
+        change) printf '  %s\n' "$text" >>"$work/changes" ;;
+        restart) needs "restart-$text" ;;
         *) problem "$text" ;;
         esac
     done <"$work/findings"
@@ -35,10 +37,4 @@ read_config() {
 
 read_status() {
     must_learn status-facts
-}
-
-# has_word WORD LIST: spaces separate the list.
-has_word() {
-    case " $2 " in *" $1 "*) return 0 ;; esac
-    return 1
 }

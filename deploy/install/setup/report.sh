@@ -38,3 +38,7 @@ stop_at_problems() {
 note() {
     printf 'note: %s\n' "$*"
 }
+
+warning() {
+    printf 'warning: %s\n' "$*" >&2
+}

@@ -30,11 +30,17 @@ print_next_steps() {
     fi
 }
 
-# is_done IP: in a cluster that ran before the setup, an agent is heard before its host has a forwarder.
-# A host may also run none on purpose, so a second run leaves that to doctor.
+# has_address_half IP: in a cluster that ran before, an agent is heard before its host has a forwarder.
+# A host may also run none on purpose, so a run that starts none leaves that to doctor.
+has_address_half() {
+    if uses_health_port && ! { $was_set_up && is_needed start-forwarder; } && serves_health_route "$1"; then return; fi
+    hears "$1" && { ! is_needed start-forwarder || has_word "$1" "$forwarding_ips"; }
+}
+
+# is_done NAME IP
 is_done() {
-    serves_health_route "$1" && return
-    hears "$1" && { $was_set_up || [ "$address" = none ] || has_word "$1" "$forwarding_ips"; }
+    if $client && { ! is_listed "$1" || lacks_page "$1"; }; then return 1; fi
+    ! $for_address || has_address_half "$2"
 }
 
 print_deploy_command() {
@@ -48,18 +54,27 @@ fail_with_doctor() {
     die "this host is set up, but doctor finds a problem"
 }
 
+# While the hosts' lists of peers or addresses differ, doctor finds a problem, and this host cannot tell whether it is the last.
+is_in_transition() {
+    [ -n "$removed_hosts" ] || $adds_further_address
+}
+
 conclude() {
     print_deploy_command
     remaining=''
-    for ip in $others; do
-        is_done "$ip" || remaining="$remaining $ip"
-    done
+    while read -r name _ ip; do
+        is_done "$name" "$ip" && continue
+        if $client; then remaining="$remaining ${name%".$site_name"}"; else remaining="$remaining $ip"; fi
+    done <"$work/hosts"
     if [ -n "$remaining" ]; then
         echo "This host is ready. Run the same command on:$remaining"
-        return
+    elif is_in_transition; then
+        echo "This host is ready. When the command has run on all hosts, glbpctl doctor must find nothing wrong."
+    else
+        # The forwarders need a few seconds to test the path between them.
+        ! $for_address || within 20 doctor_passes stage=until-tested || doctor_passes || fail_with_doctor
+        if $client; then ask_doctor_about_pages; else cat "$work/doctor"; fi
+        ! $client || echo "All hosts are ready. Next, add the client to your app, as https.md describes."
+        ! $for_address || print_next_steps
     fi
-    # The forwarders need a few seconds to test the path between them.
-    within 20 doctor_passes stage=until-tested || doctor_passes || fail_with_doctor
-    cat "$work/doctor"
-    print_next_steps
 }

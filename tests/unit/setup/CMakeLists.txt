@@ -1,6 +1,8 @@
 add_unit_test(unit-setup
     agent_test.c
+    config_edit_test.c
     fixture.c
+    jsonc_edit_test.c
     listen_test.c
     main.c
     pattern_test.c

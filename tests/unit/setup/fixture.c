@@ -119,3 +119,12 @@ void assert_has_line(const char *text, const char *line)
     free(wanted);
     ck_assert_msg(is_found, "no %s in: %.900s", line, text);
 }
+
+char *with_double_quotes(const char *text)
+{
+    char *copy = strdup(text);
+    ck_assert_ptr_nonnull(copy);
+    for (char *quote = copy; (quote = strchr(quote, '\'')) != NULL;)
+        *quote = '"';
+    return copy;
+}

@@ -7,6 +7,8 @@
 #include "agent/setup/rules.h"
 
 Suite *agent_suite(void);
+Suite *config_edit_suite(void);
+Suite *jsonc_edit_suite(void);
 Suite *listen_suite(void);
 Suite *pattern_suite(void);
 Suite *site_facts_suite(void);
@@ -45,6 +47,9 @@ const char *end_output(FILE *out);
 /* `text` has one line, with all the parts that "|" separates, in their order. For NULL it is empty.
  */
 void assert_line(const char *text, const char *parts);
+
+/* A copy on the heap, with double quotes in place of single ones. */
+char *with_double_quotes(const char *text);
 
 /* `text` has this whole line. */
 void assert_has_line(const char *text, const char *line);
