@@ -10,7 +10,7 @@ servers=(nginx)
 node_modules=(tests client client/example tests/system/setup)
 
 prepare() {
-    ! wants start-rollback || build_last_release
+    ! wants start-rollback both-halves || build_last_release
 }
 
 run() {

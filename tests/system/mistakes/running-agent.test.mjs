@@ -1,14 +1,13 @@
-// glbpd-setup gives a virtual address to hosts whose agents run already, with a file that the operator edits.
+// glbpd-setup gives a virtual address to hosts whose agents run already.
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { codeBlock } from '../../support/manual.mjs';
-import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { runCommand } from './remedies.mjs';
 import {
-  changesNothing, fails, hostsBehindAddress, inConfig, inSiteFile, meetsPrerequisites, refuses, RELOAD, servesAtOldAddresses, setUp, STOP_NGINX,
-  succeeds, trial,
+  changesNothing, fails, hostsBehindAddress, inConfig, inSiteFile, refuses, RELOAD, restores, servesAtOldAddresses, setUp, STOP_NGINX, succeeds,
+  trial,
 } from './trial.mjs';
 
 const SETTINGS = '"addresses": [ "10.0.0.101" ], "ports": [ 80, 443 ]';
@@ -27,17 +26,10 @@ async function startAgents(site) {
 }
 
 describe('a running agent gets the address', SIDE_BY_SIDE, () => {
-  trial('a cluster of docs/tutorial.md follows the advice, and every host serves the address', {}, async ([bff1, bff2, bff3], site) => {
+  trial('a cluster of docs/tutorial.md needs no edit, and every host serves the address', {}, async ([bff1, bff2, bff3], site) => {
     await startAgents(site);
     const pids = await agentPids(site);
-    const [, advice] = /give the file's group (.*)/.exec(await changesNothing(bff1, () => fails(bff1, {}, /does not have that address/)));
-    assert.equal(advice, SETTINGS);
-
-    const { spans } = readPage('docs/modes/setup.md').section('Other sites and hosts');
-    assert.ok(spans.includes(advice));
-    const check = spans.find((span) => span.startsWith('"tcp:'));
-    await site.each(({ root }) => root.run(`${addToGroup(advice)}; ${inConfig(`s|"/health"|&, ${check}|`)}`));
-    await meetsPrerequisites(bff1);
+    await changesNothing(bff1, () => succeeds(bff1, { check: true }, /addresses: add "10\.0\.0\.101"/, /checks: add .*tls:/, /^would start glbpd-forward$/m));
     await succeeds(bff1, {}, /^This host is ready\. Run the same command on: 10\.0\.0\.2 10\.0\.0\.3$/m);
     await fails(bff1, {}, /^This host is set up already/, /only bff-1 serves its virtual addresses/);
     await succeeds(bff2, {}, /^This host is ready\. Run the same command on: 10\.0\.0\.3$/m);
@@ -56,27 +48,26 @@ describe('a running agent gets the address', SIDE_BY_SIDE, () => {
     const edit = (script) => host.root.run(`cp /run/original.json /etc/glbpd/gateway.json; ${script}`);
 
     await edit(addToGroup(`${SETTINGS}, "wieght": 50`));
-    await changesNothing(host, () => fails(host, {}, /wieght.*unknown setting/, /the agent has not loaded .*, and keeps its old configuration/));
+    await refuses(host, {}, /wieght.*unknown setting/);
     await host.untilWeights([100, 100]);
 
     await edit(`${addToGroup(SETTINGS)}; ${inConfig('s/"web"/"shop"/')}`);
-    const output = await changesNothing(host, () => fails(host, {}, /^group web .*restart the agent/m, /the agent does not have 10\.0\.0\.101 after a reload/));
+    const output = await restores(host, () => fails(host, {}, /^group web .*restart the agent/m, /the agent does not have 10\.0\.0\.101 after a reload/));
     await host.untilWeights([100, 100]);
     await runCommand(/run (systemctl restart glbpd);/)(host, output);
     await servesAtOldAddresses(site);
 
-    for (const ports of ['', ', "ports": [ 80, 8443 ]']) {
-      await edit(addToGroup(`"addresses": [ "10.0.0.101" ]${ports}`));
-      await succeeds(host, { check: true }, /^note: .* does not have 443 in "ports", so one host gets all connections .* "ports": \[ 80, 443 \]$/m);
-    }
+    await edit(addToGroup('"addresses": [ "10.0.0.101" ]'));
+    await succeeds(host, { check: true }, /^note: .* has no "ports", so one host gets all connections .* "ports": \[ 80, 443 \]$/m);
+    await edit(addToGroup('"addresses": [ "10.0.0.101" ], "ports": [ 80, 8443 ]'));
+    await succeeds(host, { check: true }, /^ {2}groups\[0\]\.ports: add 443$/m);
   });
 
-  trial('hosts that were set up without an address are told to load the new one', { hosts: 2 }, async (hosts, site) => {
+  trial('hosts that were set up without an address get one, even if the operator has written it into the file', { hosts: 2 }, async (hosts, site) => {
     await setUp(hosts, { address: 'none' });
-    await site.each(({ root }) => root.run(addToGroup(SETTINGS)));
-    const advice = 'glbpctl reload && systemctl enable glbpd-forward && systemctl restart glbpd-forward';
-    await refuses(hosts[0], {}, new RegExp(`has 10\\.0\\.0\\.101, but the running agent does not: run ${advice}`));
-    await site.each(({ root }) => root.run(advice));
+    await succeeds(hosts[0], {}, /^started glbpd-forward\nThis host is ready\. Run the same command on: 10\.0\.0\.2$/m);
+    await hosts[1].root.run(addToGroup(SETTINGS));
+    await succeeds(hosts[1], {}, /^started glbpd-forward$/m, /^nothing is wrong$/m);
     await eventually(async () => assert.deepEqual(await hostsBehindAddress(site), ['bff-1', 'bff-2']));
     await site.each(({ root }) => root.run('systemctl is-enabled glbpd-forward'));
     assert.doesNotMatch(await succeeds(hosts[0], {}, /^nothing is wrong$/m), /^note:/m);
@@ -88,19 +79,18 @@ describe('a running agent gets the address', SIDE_BY_SIDE, () => {
     await servesAtOldAddresses(site);
   });
 
-  trial('a host that was set up without an address checks the new one before it advises the forwarder', { hosts: 2 }, async ([host]) => {
+  trial('a host that was set up without an address checks the new one before it starts the forwarder', { hosts: 2 }, async ([host]) => {
     await succeeds(host, { address: 'none' });
-    await host.root.run(addToGroup(SETTINGS.replace('10.0.0.101', '10.0.9.101')));
     await refuses(host, { address: '10.0.9.101' }, /10\.0\.9\.101 is not in the subnet/);
 
     await host.root.save('server { listen 80 default_server; }\n', '/etc/nginx/conf.d/default.conf');
-    await host.root.run(`${inConfig('s/10.0.9.101/10.0.0.101/')}; ${inSiteFile('s/listen 80/listen 10.0.0.1:80/')}; ${RELOAD}`);
+    await host.root.run(`${inSiteFile('s/listen 80/listen 10.0.0.1:80/')}; ${RELOAD}`);
     await refuses(host, {}, /because of "listen 10\.0\.0\.1:80"/);
   });
 
   trial('a cluster of docs/tutorial.md with the drain unit is set up like any other', {}, async (hosts, site) => {
     await startAgents(site);
-    await site.each(({ root }) => root.run(`systemctl enable --now glbpd-drain@bff; ${addToGroup(SETTINGS)}`));
+    await site.each(({ root }) => root.run('systemctl enable --now glbpd-drain@bff'));
     await succeeds(hosts[0], {}, /^started glbpd-forward\nThis host is ready\. Run the same command on: 10\.0\.0\.2 10\.0\.0\.3$/m);
     assert.match(await setUp(hosts.slice(1)), /^nothing is wrong$/m);
     await site.each(({ root }) => root.run('systemctl is-enabled glbpd-handover && systemctl is-enabled glbpd-forward'));
@@ -109,9 +99,7 @@ describe('a running agent gets the address', SIDE_BY_SIDE, () => {
 
   trial('a second run asks doctor, although a peer runs no forwarder', { hosts: 2 }, async ([host], site) => {
     await startAgents(site);
-    await host.root.run(addToGroup(SETTINGS));
     await succeeds(host, {}, /Run the same command on: 10\.0\.0\.2$/m);
-    await host.root.run('echo } >>/etc/glbpd/gateway.json');
-    await fails(host, {}, /^This host is set up already/, /has a syntax error/, /doctor finds a problem/);
+    await fails(host, {}, /^This host is set up already/, /only bff-1 serves its virtual addresses/, /doctor finds a problem/);
   });
 });

@@ -5,7 +5,7 @@ import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { openPort, runCommand } from './remedies.mjs';
 import {
-  attempt, changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, refuses, RELOAD, restores, servesAtOldAddresses, setUp,
+  changesNothing, doctorPrints, fails, firewall, inConfig, interrupt, refuses, RELOAD, restores, servesAtOldAddresses, setUp,
   setUpAtOnce, STOP_NGINX, succeeds, trial,
 } from './trial.mjs';
 
@@ -25,17 +25,6 @@ async function isUndone(host, options, ...patterns) {
 /** The handover reloads nginx once the check has failed, which would replace the worker that the command is looking at. */
 const untilHandedOver = ({ root }) =>
   eventually(async () => assert.equal(JSON.parse(await root.run('glbpctl status --json')).groups[0].handover_pending, false));
-
-/** The command gets the signal in place of its first call of the program with these arguments. */
-async function interrupt(host, signal, program, pattern) {
-  await host.root.save(`#!/bin/sh
-    case "$*" in ${pattern}) rm "$0"; kill -${signal} $(cat /run/setup.pid); exit 1 ;; esac
-    PATH=\${PATH#*:} exec ${program} "$@"`, '/run/interrupter');
-  const { code, output } = await attempt(host, `install -D /run/interrupter /run/trap/${program}
-    (echo $BASHPID >/run/setup.pid; PATH=/run/trap:$PATH exec ${commandOf(host)}) || exit`);
-  await host.root.run(`test ! -e /run/trap/${program}`);
-  return { code, output };
-}
 
 /** Where a run can end: [program, arguments]. Each comes after the one before. */
 const MOMENTS = [
@@ -75,7 +64,7 @@ describe('a second run', SIDE_BY_SIDE, () => {
     await repeats(host, {}, DRAINED, /^note: /m, /in case you load this file/);
 
     await host.root.run('cp /etc/glbpd/gateway.json /run/good.json; echo } >>/etc/glbpd/gateway.json');
-    await fails(host, {}, DRAINED, /has a syntax error/, FAILS);
+    await refuses(host, {}, /gateway\.json:\d+:\d+: .* Correct \/etc\/glbpd\/gateway\.json first/);
     await host.root.run('cp /run/good.json /etc/glbpd/gateway.json');
 
     await other.root.run(`${inConfig('s/"peers": \\[/& "bff-9",/')}; systemctl restart glbpd`);
@@ -107,9 +96,7 @@ describe('a second run', SIDE_BY_SIDE, () => {
     const inNginxFile = (option, given, found) => new RegExp(`${option} gives ${given}, but ${HEALTH_FILE} has ${found}: correct the argument, or edit the file`);
     await host.root.run('openssl rand -hex 32 >/run/other-key');
     await refuses(host, { key: '/run/other-key' }, /--key differs from \/etc\/glbpd\/key: leave out --key/);
-    await refuses(host, { address: '10.0.0.10' }, /--address gives 10\.0\.0\.10, but \/etc\/glbpd\/gateway\.json does not have that address/);
-    await refuses(host, { address: 'none' }, /--address is none, but .*gateway\.json has addresses/);
-    await refuses(host, { port: '8009' }, inNginxFile('--port', 8009, 8008), /--port gives 8009, but .*gateway\.json does not use that port/);
+    await refuses(host, { port: '8009' }, inNginxFile('--port', 8009, 8008));
     await refuses(host, { health: 'http://127.0.0.1:3000/up' }, inNginxFile('--health', '.*/up', '.*/health'));
     await refuses(host, { site: 'http://shop.example.com' }, inNginxFile('--site', 'http', 'https'));
     await refuses(host, { site: 'http://www.example.com' }, inNginxFile('--site', 'www.example.com', 'shop.example.com'), /gives http,/);

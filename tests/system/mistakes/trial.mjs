@@ -62,6 +62,17 @@ export async function fails(host, options, ...patterns) {
   return assertResult(await attempt(host, commandOf(host, options)), 1, patterns);
 }
 
+/** The command gets the signal in place of its first call of the program with these arguments. */
+export async function interrupt(host, signal, program, pattern) {
+  await host.root.save(`#!/bin/sh
+    case "$*" in ${pattern}) rm "$0"; kill -${signal} $(cat /run/setup.pid); exit 1 ;; esac
+    PATH=\${PATH#*:} exec ${program} "$@"`, '/run/interrupter');
+  const { code, output } = await attempt(host, `install -D /run/interrupter /run/trap/${program}
+    (echo $BASHPID >/run/setup.pid; PATH=/run/trap:$PATH exec ${commandOf(host)}) || exit`);
+  await host.root.run(`test ! -e /run/trap/${program}`);
+  return { code, output };
+}
+
 /** The host's files and units are the same after the action. */
 export async function restores(host, action, state = STATE) {
   const before = await host.root.run(state);

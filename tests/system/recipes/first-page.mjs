@@ -73,14 +73,18 @@ export async function bootHosts(site, count) {
   return site.hosts;
 }
 
-/** Leaves what step 1 leaves. tests/system/installation installs the real archive. */
-export function installFiles(host) {
-  return host.root.run(`install -d /etc/glbpd; install -d -o glbpd -m 0750 /var/lib/glbpd
-    cp '${INSTALL}/gateway.json' /etc/glbpd; cp '${INSTALL}'/*.service.in /run/units
-    install -D -t ${EXAMPLES}/nginx '${INSTALL}/nginx/glbpd-health.conf'
-    cd '${INSTALL}'
-    install -D -t /opt/glbpd/bin setup/glbpd-setup; ln -s /opt/glbpd/bin/glbpd-setup /usr/local/bin
+export function installSetup(host) {
+  return host.root.run(`cd '${INSTALL}'
+    install -D -t /opt/glbpd/bin setup/glbpd-setup; ln -sf /opt/glbpd/bin/glbpd-setup /usr/local/bin
     install -D -t /opt/glbpd/share/glbpd/setup setup/*.sh gateway.json nginx/glbpd-{errors,health}.conf`);
+}
+
+/** Leaves what step 1 leaves. tests/system/installation installs the real archive. */
+export async function installFiles(host) {
+  await host.root.run(`install -d /etc/glbpd; install -d -o glbpd -m 0750 /var/lib/glbpd
+    cp '${INSTALL}/gateway.json' /etc/glbpd; cp '${INSTALL}'/*.service.in /run/units
+    install -D -t ${EXAMPLES}/nginx '${INSTALL}/nginx/glbpd-health.conf'`);
+  await installSetup(host);
 }
 
 /**

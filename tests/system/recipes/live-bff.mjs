@@ -84,9 +84,9 @@ app.post('/api/orders/:id', (request, response) => {
 })
 `;
 
-/** `login` is 'cookies' or 'token'. `cookies` has the form of ../../support/renaming.mjs, and `listen` is the end of the file. */
-export function oldBff({ login = 'cookies', secret = 'first', cookies = OLD_COOKIES, listen = LISTEN } = {}) {
-  return start(secret) + PUBLIC_ROUTES + LOGINS[login](cookies) + USER_ROUTES + listen;
+/** `login` is 'cookies' or 'token'. `cookies` has the form of ../../support/renaming.mjs, `first` comes before all routes, and `listen` is the end of the file. */
+export function oldBff({ login = 'cookies', secret = 'first', cookies = OLD_COOKIES, first = '', listen = LISTEN } = {}) {
+  return start(secret) + first + PUBLIC_ROUTES + LOGINS[login](cookies) + USER_ROUTES + listen;
 }
 
 export const newBff = (settings) => oldBff({ cookies: RENAMED_COOKIES, listen: GATEWAY, ...settings });

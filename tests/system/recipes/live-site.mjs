@@ -1,13 +1,16 @@
 // A site that has HTTPS, a Content-Security-Policy and users, and the steps of docs/https.md that add glbpd to it.
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { Process } from '../../support/cluster/process.mjs';
 import { SHOP_WITH_INCLUDES } from '../../support/https-setup.mjs';
 import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
+import { eventually } from '../../support/wait.mjs';
 import { newApp, oldApp } from './live-app.mjs';
 import { newBff, oldBff } from './live-bff.mjs';
 import { Users } from './live-users.mjs';
 import { replace } from './page.mjs';
-import { deployBff, deployBffTo, installNginx, reconfigure } from './start-hosts.mjs';
+import { BFF_MODULES, deployBff, deployBffTo, installNginx, reconfigure } from './start-hosts.mjs';
 import { copyCertificate, readHttps, runSetup } from './start-https.mjs';
 
 const page = readPage('docs/https.md');
@@ -21,9 +24,13 @@ const OLD_POLICY = "default-src 'self'";
 const NEW_POLICY = prepare.spans.find((span) => span.startsWith(`${OLD_POLICY};`)) ?? assert.fail('docs/https.md prints no policy');
 
 /** The site's name leads to one host after another, connection by connection. */
-const SITE_ADDRESS = '10.9.0.254';
+export const SITE_ADDRESS = '10.9.0.254';
 const ROUND_ROBIN = `table ip site { chain incoming { type nat hook prerouting priority -100;
   ip daddr ${SITE_ADDRESS} tcp dport 443 dnat to numgen inc mod 3 map { 0: 10.0.0.1, 1: 10.0.0.2, 2: 10.0.0.3 }; }; }`;
+
+const DEV_ORIGIN = 'http://localhost:5173';
+const DEV_SERVER = `import express from '${BFF_MODULES}/express/index.js'
+  express().use(express.static(process.argv[1])).use('/api', (request, response) => response.json({})).listen(5173, '127.0.0.1')`;
 
 export class LiveSite {
   /** `login` and `caller` are those of ./live-app.mjs. `edit` makes the site's nginx file differ from the example's. */
@@ -72,10 +79,25 @@ export class LiveSite {
     await this.reader.roles();
   }
 
+  /** The site's name now leads to this address, as after a change in DNS. Open connections stay where they are. */
+  pointNameAt(address) {
+    return this.site.network.router.run('nft', `flush chain ip site incoming; add rule ip site incoming ip daddr ${SITE_ADDRESS} dnat to ${address}`);
+  }
+
   /** Deploys the app with these files. */
   async publish(sources) {
     await this.reader.app.build(sources);
     await this.site.each(({ root }) => root.run(`cp -r ${this.site.dir}/shop/dist/. /run/shop`));
+  }
+
+  /** Serves the app that was deployed last on the users' machine, with an API that accepts anything. Resolves with its origin. */
+  async startDevServer(t) {
+    const { dir, network: { client } } = this.site;
+    const argv = client.argv(process.execPath, '--input-type=module', '--eval', DEV_SERVER, `${dir}/shop/dist`);
+    const server = new Process(argv, { log: join(dir, 'dev-server.log') });
+    t.after(() => server.end());
+    await eventually(() => client.run('curl', '-sf', '--noproxy', '*', DEV_ORIGIN));
+    return DEV_ORIGIN;
   }
 
   /** Steps 4 and 5. `stage` is 'trial', 'on' or 'off'. */

@@ -129,16 +129,16 @@ export class Users {
     Object.assign(this, { site, browser });
   }
 
-  async #open(user, context) {
+  async #open(user, context, url = HTTPS_SITE) {
     const tab = new Tab(user, await context.newPage(), `${user}${this.tabs.length}`);
     this.tabs.push(tab);
-    await tab.page.goto(HTTPS_SITE);
+    await tab.page.goto(url);
     return tab;
   }
 
   /** Resolves with the tab of a new browser profile. */
-  async visit(user) {
-    return this.#open(user, await this.browser.newContext());
+  async visit(user, url) {
+    return this.#open(user, await this.browser.newContext(), url);
   }
 
   /** The same, after this user has logged in. */

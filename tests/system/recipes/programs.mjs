@@ -1,7 +1,8 @@
 // Changes the version of glbpd on a recipe's hosts. ../package runs the real installers.
 import assert from 'node:assert/strict';
-import { dirname } from 'node:path';
-import { buildRelease, LAST_RELEASE } from '../../support/releases.mjs';
+import { dirname, join } from 'node:path';
+import { run } from '../../support/cluster/sh.mjs';
+import { buildRelease, commitOf, LAST_RELEASE } from '../../support/releases.mjs';
 
 /** The folders in which a host has the programs of the working tree, and those of the last release. */
 export const [CURRENT, LAST] = ['/run/tools/bin', '/run/tools/last'];
@@ -10,6 +11,14 @@ export const [CURRENT, LAST] = ['/run/tools/bin', '/run/tools/last'];
 export async function installLastRelease(site) {
   const built = dirname(await buildRelease(LAST_RELEASE));
   await site.each(({ root }) => root.run(`install -D -t ${LAST} '${built}'/glbp{d,ctl}; ln -sf ${LAST}/* /usr/local/bin`));
+}
+
+/** Gives them that release's glbpd-setup too. `installSetup` brings back the working tree's. */
+export function installLastSetup(site) {
+  const archive = join(site.dir, 'last-setup.tar');
+  run('git', ['archive', '--output', archive, `${commitOf(LAST_RELEASE)}:deploy/install`]);
+  return site.each(({ root }) => root.run(`tar -xf ${archive} --one-top-level=/run/last-setup; cd /run/last-setup; rm /opt/glbpd/share/glbpd/setup/*
+    cp setup/glbpd-setup /opt/glbpd/bin; cp setup/* gateway.json nginx/* /opt/glbpd/share/glbpd/setup`));
 }
 
 /** Checks the configuration with the programs of that folder, and restarts the agent with them. Resolves when the pool is whole again. */
