@@ -21,6 +21,7 @@ check_existing_config() {
     is_configured || return 0
     if ! $config_is_readable || { [ -n "$config_error" ] && { [ -e "$KEY" ] || ! uses_key_file; }; }; then
         problem "$config_error. Correct $CONFIG first; glbpctl check-config $CONFIG lists all of its errors"
+        $config_is_readable || stop_at_problems # other checks would name wrong causes
     elif [ -n "$key" ] && ! uses_key_file; then
         problem "--key is for $KEY, but $CONFIG does not use that file: correct the argument, or edit the file"
     elif $client && [ -z "$config_agent_url" ]; then

@@ -16,7 +16,9 @@ const BAD_OPTIONS = [
   [{ hosts: '10.0.0.1,10.0.0.2' }, /--hosts needs a list of DNS names/],
   [{ hosts: 'bff-1;bff-2' }, /--hosts needs a list of DNS names/],
   [{ page: 'https://shop.example.com/app' }, /--page needs a list of origins/],
-  [{ address: '10.0.0.101' }, /--address and --port are for a virtual address/],
+  [{ port: '8008' }, /--port needs --address/],
+  [{ address: '10.0.0.2' }, /10\.0\.0\.2 is the address of a host/],
+  [{ 'remove-host': 'bff 3;' }, /--remove-host needs a host as in --hosts/],
   [{ client: null, address: 'none', page: PAGE }, /--page needs --client/],
   [{ hosts: 'bff-1,bff-9' }, /bff-9\.shop\.example\.com does not resolve to an IPv4 address: create that DNS record/],
   [{ hosts: 'bff-1' }, /--hosts names no other host/],
@@ -133,7 +135,10 @@ describe('glbpd-setup --client', SIDE_BY_SIDE, () => {
     await other.root.run(firewall('tcp dport 443'));
     await host.root.run(`echo '${OTHER_SITE} }' >/etc/nginx/conf.d/blog.conf; echo '{ "cluster": "old" }' >/etc/glbpd/gateway.json`);
     await refuses(host, { key: null, check: true }, /bff-2\.shop\.example\.com does not serve .* port 443 in its firewall/,
-      /nginx has not loaded your changes to \/etc\/nginx\/conf\.d\/blog\.conf, and/, /gateway\.json is kept, but has no group "web"/);
+      /nginx has not loaded your changes to \/etc\/nginx\/conf\.d\/blog\.conf, and/, /auth.* Correct \/etc\/glbpd\/gateway\.json first/);
+    await other.root.run('nft delete table inet firewall');
+    await host.root.run(`rm /etc/nginx/conf.d/blog.conf; echo '{ "auth": { "keys": [] } }' >/etc/glbpd/gateway.json`);
+    await refuses(host, { key: null }, /groups in \S+ has no group "web"/);
   });
 
   clientTrial('undoes its run if the host\'s name does not work', {}, async (hosts) => {

@@ -49,7 +49,8 @@ describe('glbpd-setup --client', SIDE_BY_SIDE, () => {
 
     await host.root.run(`${inConfig('s/"name": "web",/& "labels": { "rack": "a" },/; s/127.0.0.1:8080/127.0.0.1:9080/')}; systemctl restart glbpd
       sed -i 's/Max-Age 7200/Max-Age 7100/' /opt/glbpd/share/glbpd/setup/glbpd-errors.conf; glbpctl drain all`);
-    await restores(host, () => succeeds(host, { key: null }, /^reloaded nginx$/m, /drained manually/), 'cat /etc/glbpd/*');
+    await restores(host, () => succeeds(host, { key: null }, /^reloaded nginx$/m, /peers: add "10\.0\.0\.4"/, /drained manually/),
+      `sed 's/, "10.0.0.4"//' /etc/glbpd/*`);
     const preflight = await ask(host, `${OWN}/api/order`, `-X OPTIONS -H 'Origin: ${WWW}' -H 'Access-Control-Request-Method: PUT'`);
     assert.match(preflight, /^Access-Control-Allow-Origin: https:\/\/www\.example\.com$[^]*^Access-Control-Max-Age: 7100$/m);
   });
