@@ -39,8 +39,8 @@ async function startBehindProxies(cluster, tools, server) {
   await startAgents(cluster, 'ok');
 }
 
-consumerTest('the checks of docs/modes/setup-client.md notice when nginx dies', hosts(2, 'https'), async (cluster, tools) => {
-  const chinese = readPage('docs/modes/setup-client.zh.md').blocks.find(({ name }) => name === 'setup-client-config').code;
+consumerTest('the checks of docs/nginx-cors.md notice when nginx dies', hosts(2, 'https'), async (cluster, tools) => {
+  const chinese = readPage('docs/nginx-cors.zh.md').blocks.find(({ name }) => name === 'setup-client-config').code;
   const [checks, translated] = [codeBlock('setup-client-config'), chinese].map((code) => JSON.parse(code).groups[0].checks);
   assert.deepEqual(translated, checks);
   const { cert, key } = makeCertificate(join(tools.dir, 'site'), 'bff.example.com');

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Follows docs/modes/setup.md and docs/modes/setup-client.md, block by block, as an administrator would.
+# Follows docs/modes/setup.md and docs/nginx-cors.md, block by block, as an administrator would.
 : "${dir:?}" "${here:?}"
 repository=$PWD
 declare -a hosts

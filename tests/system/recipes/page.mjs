@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 
+export const HOSTS = 'hosts.md';
 export const MODES = 'modes/operate.md';
 
-/** The recipes of both pages that have something to run. */
-export const TITLES = ['recipes.md', MODES].map((page) => readPage(`docs/${page}`)).flatMap((page) =>
+/** The recipes of these pages that have something to run. */
+export const TITLES = ['recipes.md', HOSTS, MODES].map((page) => readPage(`docs/${page}`)).flatMap((page) =>
   page.headings.filter(({ level, title }) => level === 2 && page.section(title).blocks.length > 0).map(({ title }) => title));
 
 export class Recipe {

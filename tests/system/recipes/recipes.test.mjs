@@ -1,4 +1,4 @@
-// Follows each recipe of docs/recipes.md and docs/modes/operate.md on real agents, and compares what its commands print with the page.
+// Follows each recipe of docs/recipes.md, docs/hosts.md and docs/modes/operate.md on real agents, and compares what its commands print with the page.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ import { bootHosts, followSetup, paste, pasteAndSucceed } from './first-page.mjs
 import { followMonitoring } from './monitoring.mjs';
 import { changeAddress } from './new-address.mjs';
 import { buildApp, visit } from './node-app.mjs';
-import { configWith, MODES, pathOf, Recipe, replace, stepsOf, TITLES } from './page.mjs';
+import { configWith, HOSTS, MODES, pathOf, Recipe, replace, stepsOf, TITLES } from './page.mjs';
 import { deployDuringOrder, pm2Bff, restartIdleBff } from './pm2.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
@@ -31,10 +31,11 @@ const inRepository = (path) => fileURLToPath(new URL(`../../../${path}`, import.
 const DRAIN_FILE = 'Drain with a file';
 const NEW_ADDRESS = "Change a host's IP address";
 
-/** Subsections with a test of their own. */
+/** Subsections, and a section without blocks, with a test of their own. */
 const BLUE_GREEN = 'Switch from blue to green';
 const THREE_AGENTS = 'Run three agents on a laptop';
 const FROM_OUTSIDE = 'Watch from outside';
+const CLONE = 'Clone or replace a host';
 const COMPOSE = 'Compose with variables';
 
 const tested = [];
@@ -53,6 +54,7 @@ function recipeTest(title, follow, page) {
   });
 }
 
+const hostsTest = (title, follow) => recipeTest(title, follow, HOSTS);
 const modesTest = (title, follow) => recipeTest(title, follow, MODES);
 
 /** Opens that many connections from outside the hosts. Resolves with the names of those that responded. */
@@ -62,30 +64,46 @@ async function hostsBehind(site, url, connections) {
   return [...new Set(names.trim().split('\n'))].sort();
 }
 
-/** Follows docs/modes/setup.md on three hosts, and then the recipe for a fourth, which must get its share of the address. */
+/** One turn of a loop of docs/hosts.md, changed as that page says for a site that has no client. */
+function withoutClient(loop, name) {
+  const turn = replace(replace(loop, 'in $hosts', `in ${name}`), '--client ', '');
+  return replace(turn, '--hosts $hosts', '--hosts 10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4').replace('--remove-host bff-3', '--remove-host 10.0.0.3');
+}
+
+/** Follows docs/modes/setup.md on three hosts, adds a fourth, which must get its share of the address, and removes the third. */
 async function addHostToSetup(recipe, site) {
+  recipe.leave('Add a host by hand'); // to start.test.mjs; both-halves.test.mjs runs the loops with the client
   const hosts = await bootHosts(site, 4);
   await followSetup(site);
+  const untilBehindAddress = (names) => eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101', 60), names));
 
-  const check = recipe.take('address-host-check');
+  const loop = recipe.take('hosts-add');
   await hosts[3].root.run("nft 'add table ip closed; add chain ip closed in { type filter hook input priority 0; }; add rule ip closed in tcp dport 443 reject'");
-  const { code, output } = await paste(site, check);
+  const { code, output } = await paste(site, withoutClient(loop, 'bff-1'));
   assert.match(output, /10\.0\.0\.4 .* port 443/);
   assert.equal(code, 1);
   await hosts[3].root.run('nft delete table ip closed');
-  await pasteAndSucceed(site, check);
 
-  await pasteAndSucceed(site, recipe.take('address-host-setup'));
-  const [doctor, curl] = [recipe.take('address-host-doctor'), recipe.take('address-host-curl')];
-  await hosts[0].root.type(doctor);
-  await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101', 60), hosts.map(({ name }) => name)));
+  for (const { name } of hosts) await pasteAndSucceed(site, withoutClient(loop, name));
+  const check = replace(recipe.take('add-host-check'), 'ssh bff-1 sudo ', '');
+  const curl = codeBlock('setup-check').replace(/^ssh .*\n/, '');
+  await hosts[0].root.type(check);
+  await untilBehindAddress(hosts.map(({ name }) => name));
   assert.equal(await pasteAndSucceed(site, curl), '');
 
   // Only curl finds a firewall that admits just the host's own address.
   await hosts[3].root.run(`nft 'add table ip closed; add chain ip closed in { type filter hook input priority 0; }
     add rule ip closed in iifname != lo ip daddr != 10.0.0.4 tcp dport 443 drop'`);
   await eventually(async () => assert.match((await paste(site, curl)).output, /^curl: \(28\)/));
-  await hosts[0].root.type(doctor);
+  await hosts[0].root.type(check);
+  await hosts[3].root.run('nft delete table ip closed');
+
+  const [drain, removal] = codeBlock('hosts-remove').split(' &&\n');
+  await pasteAndSucceed(site, drain);
+  for (const { name } of hosts) await pasteAndSucceed(site, withoutClient(removal, name));
+  await untilBehindAddress(['bff-1', 'bff-2', 'bff-4']);
+  await hosts[0].untilWeights([100, 100, 100]);
+  await eventually(async () => assert.match(await hosts[0].root.run('glbpctl doctor'), /^nothing is wrong$/m));
 }
 
 /** The command that the Ansible play of docs/deploys.md runs once the gateway has started. */
@@ -244,12 +262,9 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await bff2.untilWeights([100, 100, 100]);
   });
 
-  modesTest('Add a host at a virtual address', addHostToSetup);
+  hostsTest('Add a host', addHostToSetup);
 
-  recipeTest('Add, clone or replace a host', async (recipe, site) => {
-    // start.test.mjs adds a host to its own cluster, which has no virtual address.
-    recipe.leave('Add a host');
-
+  hostsTest(CLONE, async (_recipe, site) => {
     const [bff1, bff2, bff3, bff4] = await site.install(PLAIN_CONFIG, 4);
     const untilUrlOfBff3 = (url) =>
       eventually(async () => assert.equal((await bff1.pool()).gateways.find(({ id }) => id === 'bff-3').url, url));
@@ -329,7 +344,8 @@ describe('recipes', SIDE_BY_SIDE, () => {
     assert.match(await user.run('glbpctl check-config gateway.json 2>&1 || true'), /gateway\.json:1:/);
   });
 
-  recipeTest('Remove a host', async (recipe, site) => {
+  hostsTest('Remove a host', async (recipe, site) => {
+    recipe.take('hosts-remove'); // the test that adds a host runs it
     recipe.leave('Remove a dead host'); // to guide.test.mjs
     await bootPlainHosts(site, 4);
     const [bff1, bff2, bff3, bff4] = site.hosts;
@@ -376,7 +392,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   // The package suite runs the commands that remove the programs.
-  recipeTest('Uninstall', async (recipe, site) => {
+  hostsTest('Uninstall', async (recipe, site) => {
     const [host] = await site.install(PLAIN_CONFIG, 1);
     await host.root.run('install -D /dev/null /etc/cron.d/glbpd');
     await host.root.run(recipe.take('uninstall'));
@@ -744,4 +760,4 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 });
 
-test('every recipe has a test', () => assert.deepEqual(tested.sort(), [...TITLES, BLUE_GREEN, THREE_AGENTS, FROM_OUTSIDE, COMPOSE].sort()));
+test('every recipe has a test', () => assert.deepEqual(tested.sort(), [...TITLES, BLUE_GREEN, THREE_AGENTS, FROM_OUTSIDE, CLONE, COMPOSE].sort()));

@@ -57,11 +57,11 @@ async function adopt(reader, { bff = https.bff, block = SHOP, loop = https.setup
 }
 
 /** Follows "The files by hand" instead. */
-async function adoptByHand(reader, bff = https.bff) {
+async function adoptByHand(reader, bff = https.bff, config = https.config) {
   await startSite(reader, bff);
   await copyErrorsFile(reader.site);
   await install(reader, BY_HAND);
-  reader.saveConfig(https.config);
+  reader.saveConfig(config);
   await reader.paste(https.createKey + codeBlock('by-hand-start-agents'));
   await reader.type(https.check);
 }
@@ -168,7 +168,7 @@ describe('the checks of the API', SIDE_BY_SIDE, () => {
   });
 
   readerTest('a second origin fails orders after a crash, until nginx knows it', 3, async (reader) => {
-    await adoptByHand(reader, withTwoOrigins());
+    await adoptByHand(reader, withTwoOrigins(), replace(https.config, '"cors": [ ', `"cors": [ "${WWW}", `));
     const customer = await openShop(reader, https);
     await assertVerdict(reader, customer, errorsFor(HTTPS_SITE), WWW);
 

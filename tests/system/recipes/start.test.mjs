@@ -5,7 +5,7 @@ import { codeBlock } from '../../support/manual.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { paste } from './first-page.mjs';
-import { Recipe, replace } from './page.mjs';
+import { HOSTS, Recipe, replace } from './page.mjs';
 import { deployBff } from './start-hosts.mjs';
 import {
   addProxy, allowOnlyPort443, appWith, assertAddressesHidden, assertForwardedHeadersReplaced, crashBff, deploy, HTTPS_SITE, onlyOn,
@@ -112,10 +112,10 @@ async function forgetOutages(reader, https) {
 
 /** The page is open before bff-4 comes, and does not list its agent. `adapt` changes the recipe's commands. */
 async function addHost(reader, adapt = (commands) => commands) {
-  const recipe = new Recipe('Add a host');
+  const recipe = new Recipe('Add a host by hand', HOSTS);
   await reader.app.untilGateways(3);
   await reader.paste(adapt(recipe.take('add-host')));
-  await reader.type(adapt(recipe.take('add-host-check')));
+  await reader.type(adapt(codeBlock('add-host-check')));
   assert.deepEqual(recipe.unused, []);
   await reader.app.untilGateways(4);
 }

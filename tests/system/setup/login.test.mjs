@@ -1,4 +1,4 @@
-// An app with cookies that adopts the client as docs/modes/setup-client.md says, in Chromium. The control is the same app without the client.
+// An app with cookies that adopts the client as docs/nginx-cors.md says, in Chromium. The control is the same app without the client.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { launch } from '../../support/browser/engines.mjs';

@@ -1,4 +1,4 @@
-// The steps of docs/modes/setup-client.md, as written and with a /health that misses the BFF.
+// The steps of docs/nginx-cors.md, as written and with a /health that misses the BFF.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { get } from 'node:https';

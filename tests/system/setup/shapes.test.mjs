@@ -1,4 +1,4 @@
-// Existing sites adopt glbpd by step 1 of docs/modes/setup-client.md, and behave as before. The sites are in shapes/table.mjs.
+// Existing sites adopt glbpd by step 1 of docs/nginx-cors.md, and behave as before. The sites are in shapes/table.mjs.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';

@@ -1,4 +1,4 @@
-// With the files of docs/modes/setup-client.md, the client retries a write that nginx could not deliver, and no other.
+// With the files of docs/nginx-cors.md, the client retries a write that nginx could not deliver, and no other.
 import { test } from 'node:test';
 import { siteWith } from './shapes/site-file.mjs';
 import { addInclude, takeHostSteps } from './shapes/steps.mjs';

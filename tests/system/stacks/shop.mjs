@@ -1,4 +1,4 @@
-// Runs an app on the hosts of docs/modes/setup-client.md, and opens its page in Chromium. To be run under tests/support/browser/isolate.
+// Runs an app on the hosts of docs/nginx-cors.md, and opens its page in Chromium. To be run under tests/support/browser/isolate.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// The deployment of client/recipes.md, run from the code blocks in that file and the nginx files of docs/modes/setup-client.md or
+// The deployment of client/recipes.md, run from the code blocks in that file and the nginx files of docs/nginx-cors.md or
 // docs/https.md: three hosts with nginx and Express, and a server for the page. Runs under tests/support/browser/isolate.
 import assert from 'node:assert/strict';
 import { mkdtempSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// The test writes client.js, from docs/modes/setup-client.md.
+// The test writes client.js, from docs/nginx-cors.md.
 import { createGlbpPlugin } from 'glbp-client/vue';
 import { createApp } from 'vue';
 import App from './App.vue';

@@ -1,4 +1,4 @@
-// Builds ../app with Vite, around the client of docs/modes/setup-client.md.
+// Builds ../app with Vite, around the client of docs/nginx-cors.md.
 import { cpSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// The files of docs/modes/setup.md and docs/modes/setup-client.md, with the names that tests/support/browser/isolate provides.
+// The files of docs/modes/setup.md and docs/nginx-cors.md, with the names that tests/support/browser/isolate provides.
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { codeBlock } from '../../../support/manual.mjs';

@@ -1,4 +1,4 @@
-// The hosts of docs/modes/setup-client.md, from its blocks and the shipped nginx files. They share one network, so each has a loopback
+// The hosts of docs/nginx-cors.md, from its blocks and the shipped nginx files. They share one network, so each has a loopback
 // address in place of 127.0.0.1. Beyond that, only names and paths are replaced. To be run under tests/support/browser/isolate.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,4 @@
-// What step 1 of docs/modes/setup-client.md asks of an owner. A step changes the site's file (`site`), the shipped files (`shipped`), or both.
+// What step 1 of docs/nginx-cors.md asks of an owner. A step changes the site's file (`site`), the shipped files (`shipped`), or both.
 // `listed` is a line of the site's file that the page's grep command must list.
 import { change } from '../lib/page.mjs';
 
