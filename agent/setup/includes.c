@@ -133,7 +133,7 @@ static void check_earlier_setup(const struct glbp_site *site, struct glbp_findin
 {
     glbp_findings_quote(findings, glbp_site_find(site, includes_full_setup));
     glbp_findings_report(findings, GLBP_FINDING_PROBLEM,
-                         "this site is set up for the client already, as in modes/setup-client.md, "
+                         "this site is set up for the client already, as in nginx-cors.md, "
                          "and does not need --client");
 
     GLBP_EACH_INSIDE (each, site->server)

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { ask, clientTrial, OWN, PAGE, READY, siteFile, UNDONE, useSite } from './client-site.mjs';
+import { ask, clientTrial, OWN, PAGE, READY, UNDONE } from './client-site.mjs';
 import {
   changesNothing, doctorPrints, fails, firewall, hostsBehindAddress, inConfig, interrupt, refuses, restores, setUp, succeeds, trial,
 } from './trial.mjs';
@@ -106,7 +106,7 @@ describe('a repeated command', SIDE_BY_SIDE, () => {
 
   clientTrial('lets only the page read the pool, even if nginx allows every origin', {
     layout: { server: 'add_header Access-Control-Allow-Origin * always; proxy_hide_header Access-Control-Allow-Origin;' },
-  }, async (hosts, site) => {
+  }, async (hosts) => {
     const [host] = hosts;
     const readers = () => Promise.all([PAGE, APP, 'http://localhost:5173', 'https://staging.shop.example.com'].map((origin) => readsPool(host, origin)));
     assert.doesNotMatch(await setUp(hosts), /any web page can read/);
@@ -120,7 +120,6 @@ describe('a repeated command', SIDE_BY_SIDE, () => {
     assert.deepEqual(await readers(), [true, false, false, false]);
     await refuses(host, { 'remove-page': PAGE }, /--remove-page leaves no origin/);
 
-    await site.each((each) => useSite(each, siteFile()));
     await host.root.run(`${inConfig('s/"cors": .*/"cors": []/')}; glbpctl reload`);
     await restores(host, () => succeeds(host, {}, /^note: any web page can read the pool/m), `cat ${CONFIG}`);
   });
