@@ -1,4 +1,4 @@
-# Rails, Django, Hono and Auth.js behind the nginx files of docs/modes/setup-client.md, with Chromium.
+# Rails, Django, Hono and Auth.js behind the nginx files of docs/nginx-cors.md, with Chromium.
 root=yes
 builds=(release)
 packages=(chromium dbus-x11 libnss3-tools iproute2 openssl puma ruby-railties python3-django)

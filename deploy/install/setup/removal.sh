@@ -53,5 +53,5 @@ leave_cluster() {
     ! systemctl --quiet is-active glbpd || stop_agent_for_good
     systemctl --quiet disable --now glbpd glbpd-handover glbpd-forward
     [ ! -d /run/glbpd-forward ] || glbpctl forward --cleanup
-    echo "This host has left the cluster, and glbpd's units are disabled. To uninstall glbpd, see hosts.md."
+    echo "This host has left the cluster, and glbpd's units are disabled. To uninstall glbpd, follow \"Uninstall\" in hosts.md."
 }

@@ -1,25 +1,18 @@
-// The site of docs/https.md follows docs/modes/setup.md and then docs/modes/setup-client.md, while its deployed pages keep working.
+// A site with the client's files by hand follows docs/modes/setup.md, while its deployed pages keep working.
 // doctor's remedies for its proxy keep them working too.
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { sleep } from '../../support/cluster/sh.mjs';
-import { AGENT_FILE, API_LINE, BFF_BY_HAND, FIVE_LINES } from '../../support/https-setup.mjs';
-import { codeBlock, codeBlocks } from '../../support/manual.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { AGENT_FILE, BFF_BY_HAND } from '../../support/https-setup.mjs';
 import { withCertificate } from '../../support/nginx.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { paste, pasteAndSucceed } from '../recipes/first-page.mjs';
-import { hostsBehindAddress, inConfig, RELOAD, servesAtOldAddresses, setUp, trial, untilDiagnosed } from './trial.mjs';
+import { hostsBehindAddress, RELOAD, servesAtOldAddresses, setUp, trial, untilDiagnosed } from './trial.mjs';
 
 /** @typedef {import('../recipes/site.mjs').Site} Site */
 
 const ORIGIN = 'https://shop.example.com';
 const SITE_FILE = '/etc/nginx/conf.d/shop.conf';
-const SHIPPED = readdirSync('deploy/install/nginx').map((name) => `'${resolve('deploy/install/nginx', name)}'`);
-
-const clientPage = readPage('docs/modes/setup-client.md');
-const differences = clientPage.section('After the HTTPS setup');
 
 /** It allows the page's origin, as the BFF of docs/tutorial.md does, and responds with the headers that `trust proxy` reads. */
 const BFF = `http.createServer((request, response) => request.resume().on('end', () => {
@@ -37,7 +30,7 @@ async function buildStartSite(host) {
   await host.stopGateway();
   await host.root.save(BFF, '/run/bff.js');
   host.bff = host.root.start('bff', 'echo $$ >/run/bff.pid; exec node -e "$(cat /run/bff.js)"');
-  await host.root.run(`${CERTIFY_ALL_NAMES}; sed -i '/location .api/d' ${SITE_FILE}; cp ${SHIPPED.join(' ')} /opt/glbpd/share/doc/glbpd/examples/nginx`);
+  await host.root.run(`${CERTIFY_ALL_NAMES}; sed -i '/location .api/d' ${SITE_FILE}`);
   await host.root.run(`cp '${resolve('deploy/install/nginx/glbpd-errors.conf')}' /etc/nginx`);
   await host.root.save(withCertificate(BFF_BY_HAND, ...CERTIFICATE), '/etc/nginx/conf.d/bff.conf');
   await host.install();
@@ -48,16 +41,6 @@ async function startAgents(site) {
   site.share('upload', 'x'.repeat(1_100_000));
   await site.each(({ root }) => root.run('systemctl enable --now glbpd'));
   await site.each((host) => host.untilWeights([100, 100, 100]));
-}
-
-/** The example's block, with the site's port 80, and the certificate and the lines that the section asks for. */
-function siteBlock() {
-  // The site has a virtual address, so the section tells it not to copy the read timeout. It names error_page only to have it deleted.
-  const directives = differences.spans.filter((name) => /^\w+_\w+$/.test(name) && !['proxy_read_timeout', 'error_page'].includes(name));
-  const copied = directives.flatMap((name) => BFF_BY_HAND.match(new RegExp(`^ *${name} .*\n`, 'm')) ?? []);
-  return withCertificate(codeBlock('setup-client-shop-nginx'), ...CERTIFICATE)
-    .replace('listen 443', 'listen 80; $&')
-    .replace('location /api/ {\n', `$&${copied.join('')}proxy_set_header X-Forwarded-Host $glbpd_host;\n`);
 }
 
 /**
@@ -103,48 +86,6 @@ async function whileInUse(site, action) {
   await Promise.all([keepUsing(), action().finally(() => { isOver = true; })]);
 }
 
-async function followSetupPage(site) {
-  const { spans } = readPage('docs/modes/setup.md').section('Other sites and hosts');
-  const [settings, check] = ['"addresses"', '"tcp:'].map((prefix) => spans.find((span) => span.startsWith(prefix)));
-  await site.each(({ root }) => root.run(inConfig(`s/"name": "web",/& ${settings},/; s|"/health"|&, ${check}|`)));
-  assert.match(await setUp(site.hosts, { key: null }), /^nothing is wrong$/m);
-  assert.match(await pasteAndSucceed(site, `curl -fsS --connect-to ::10.0.0.101: ${ORIGIN}/`), /<title>shop/);
-}
-
-async function followClientPage(site) {
-  for (const loop of codeBlocks('setup-client-fetch-nginx', 'setup-client-copy-nginx')) await pasteAndSucceed(site, loop);
-  for (const { root } of site.hosts) {
-    await root.save(siteBlock());
-    assert.match(await root.run(`nginx -t; ${RELOAD}`), /conflicting server name "bff-1\.shop\.example\.com"/); // the handover may reload at any time
-    await root.run(differences.spans.find((span) => span.startsWith('sudo rm ')));
-    await root.run(`cat ${site.share('last-line', codeBlock('setup-client-shutdown-timeout'))} >>/etc/nginx/nginx.conf`);
-    assert.doesNotMatch(await root.run(`nginx -t; ${RELOAD}`), /warn/);
-  }
-}
-
-trial('the site of docs/https.md gets the address and the nginx files, and loses no request', { before: buildStartSite }, async (hosts, site) => {
-  const agentPids = () => site.each(({ root }) => root.run('cat /run/glbpd.pid'));
-  await startAgents(site);
-  const pids = await agentPids();
-
-  await whileInUse(site, async () => {
-    await followSetupPage(site);
-    await followClientPage(site);
-  });
-
-  assert.deepEqual(await agentPids(), pids);
-  await servesAtOldAddresses(site);
-  await eventually(async () => assert.deepEqual(await hostsBehindAddress(site), ['bff-1', 'bff-2', 'bff-3']));
-  const check = codeBlock('setup-client-doctor');
-  await untilDiagnosed(async () => assert.match(await pasteAndSucceed(site, check), /^nothing is wrong$/m));
-  for (const path of ['/nginx/web?addresses', '/pool/web/../../nginx/web?addresses', '/v1/health/service/../../../pool/web'])
-    assert.doesNotMatch(await request(site, 1, path), /10\.0\.0\./, path);
-  assert.match((await paste(site, 'curl -sS http://10.0.0.1:8080/pool/web')).output, /^curl: \(7\)/);
-
-  await hosts[0].bff.end();
-  assert.match(await request(site, 1, '/api/orders', '-X POST'), /^glbp-unsent: POST \/api\/orders\r$/m);
-});
-
 const OWN_BLOCK = withCertificate(BFF_BY_HAND, ...CERTIFICATE).replace('listen 443', 'server_name shop.example.com; listen 80; $&')
   .replace('location / {', "location / { default_type text/html; return 200 '<!doctype html><title>shop</title>'; } location /api/ {");
 
@@ -154,19 +95,25 @@ async function buildInOwnBlock(host) {
   await host.root.save(OWN_BLOCK, SITE_FILE);
 }
 
-trial("a site with glbpd's five lines in its own block must delete them, and loses no request", { before: buildInOwnBlock }, async (hosts, site) => {
-  const include = 'include glbpd-server.conf;\n';
+trial('a site with the files by hand gets the address, and loses no request', { before: buildInOwnBlock }, async (hosts, site) => {
+  const agentPids = () => site.each(({ root }) => root.run('cat /run/glbpd.pid'));
   await startAgents(site);
+  const pids = await agentPids();
+
   await whileInUse(site, async () => {
-    await followSetupPage(site);
-    for (const loop of codeBlocks('setup-client-fetch-nginx', 'setup-client-copy-nginx')) await pasteAndSucceed(site, loop);
-    for (const { root } of hosts) {
-      await root.save(OWN_BLOCK.replace(FIVE_LINES, `${include}$&`), SITE_FILE);
-      assert.match((await root.attempt('nginx -t')).output, /duplicate location/);
-      await root.save(OWN_BLOCK.replace(FIVE_LINES, include).replace(API_LINE, ''), SITE_FILE);
-      assert.doesNotMatch(await root.run(`nginx -t; ${RELOAD}`), /warn/);
-    }
+    assert.match(await setUp(hosts, { key: null }), /^nothing is wrong$/m);
+    assert.match(await pasteAndSucceed(site, `curl -fsS --connect-to ::10.0.0.101: ${ORIGIN}/`), /<title>shop/);
   });
+
+  assert.deepEqual(await agentPids(), pids);
+  await servesAtOldAddresses(site);
+  await eventually(async () => assert.deepEqual(await hostsBehindAddress(site), ['bff-1', 'bff-2', 'bff-3']));
+  const check = `ssh bff-1 sudo glbpctl doctor https://bff-1.shop.example.com/pool/web --origin ${ORIGIN}`;
+  await untilDiagnosed(async () => assert.match(await pasteAndSucceed(site, check), /^nothing is wrong$/m));
+  for (const path of ['/nginx/web?addresses', '/pool/web/../../nginx/web?addresses', '/v1/health/service/../../../pool/web'])
+    assert.doesNotMatch(await request(site, 1, path), /10\.0\.0\./, path);
+  assert.match((await paste(site, 'curl -sS http://10.0.0.1:8080/pool/web')).output, /^curl: \(7\)/);
+
   await hosts[0].bff.end();
   assert.match(await request(site, 1, '/api/orders', '-X POST'), /^glbp-unsent: POST \/api\/orders\r$/m);
 });
