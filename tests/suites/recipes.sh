@@ -1,4 +1,4 @@
-# The examples of the README, docs/tutorial.md, both pages of recipes and the runbook, on hosts in namespaces.
+# The examples of the README, docs/tutorial.md, docs/https.md, docs/hosts.md, both pages of recipes and the runbook, on hosts in namespaces.
 root=yes
 jobs=(tests/system/recipes/*.test.mjs)
 builds=(release)

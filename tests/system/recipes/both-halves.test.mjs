@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
-import { codeBlock } from '../../support/manual.mjs';
+import { codeBlocks } from '../../support/manual.mjs';
 import { lacks, LAST_RELEASE } from '../../support/releases.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 import { installSetup } from './first-page.mjs';
@@ -21,7 +21,7 @@ const OLD_HOSTS = ['bff-1', 'bff-2', 'bff-3'];
 const ALL_HOSTS = [...OLD_HOSTS, 'bff-4'];
 const WORKS = /^nothing is wrong$/m;
 const { createKey, setupLoop } = readHttps();
-const [addressLoop, bothLoop, addLoop, removeLoop] = ['setup-hosts', 'both-halves', 'hosts-add', 'hosts-remove'].map((name) => codeBlock(name));
+const [addressLoop, bothLoop, addLoop, removeLoop] = codeBlocks('setup-hosts', 'both-halves', 'hosts-add', 'hosts-remove');
 
 const HEALTH_ROUTE = "app.get('/health', (request, response) => response.send('ok'))";
 /** As in many templates. */
