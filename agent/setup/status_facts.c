@@ -48,11 +48,11 @@ static void print_members(const json_t *groups, FILE *out)
     glbp_fact_list(out, "loaded_addresses", addresses, ' ');
 }
 
-/* What the removal of a host needs to know: who has users, and who must be evicted. */
+/* Who has users, and who would have to be evicted. */
 static void print_rotation(const json_t *status, FILE *out)
 {
     json_t *serving = json_object(), *lost = json_object();
-    bool is_serving = false;
+    bool is_in_pool = false, is_serving = false;
     const json_t *group, *gateway;
     size_t i, k;
     json_array_foreach(json_object_get(status, "groups"), i, group)
@@ -61,6 +61,7 @@ static void print_rotation(const json_t *status, FILE *out)
         {
             const char *node = glbp_fmt_text(gateway, "node");
             bool has_weight = glbp_fmt_number(gateway, "weight") > 0;
+            is_in_pool |= glbp_fmt_is(status, "node", node);
             is_serving |= has_weight && glbp_fmt_is(status, "node", node);
             const json_t *member = glbp_fmt_find(group, "members", "node", node);
             if (member == NULL)
@@ -75,6 +76,7 @@ static void print_rotation(const json_t *status, FILE *out)
             free(ip);
         }
     }
+    glbp_fact_flag(out, "is_in_pool", is_in_pool);
     glbp_fact_flag(out, "is_serving", is_serving);
     glbp_fact_list(out, "serving_ips", serving, ' ');
     glbp_fact_list(out, "lost_nodes", lost, ' ');

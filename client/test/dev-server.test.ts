@@ -38,3 +38,28 @@ it.each(OTHER_PAGES)('%s is told to list its origin, unless it is a copy', async
 it('a development server is told to open an agent on its own machine', async () => {
   expect(await withAgent('http://localhost:5173', 'http://127.0.0.1:8080')).toContain('add "http://localhost:5173" to http.cors')
 })
+
+/** Resolves with the number of gateways that a page under a test runner finds, at an agent that allows this origin. */
+async function gatewaysUnderNode(origin: string, allowed: string) {
+  const world = new World()
+  cluster(world)
+  world.page = fakePage(origin).page
+  const env = world.env()
+  const fetchLikeNode: typeof fetch = async (url, init) => {
+    const isAllowed = [new Headers(init?.headers).get('origin'), '*'].includes(allowed)
+    const response = new Response(await (await env.fetch!(url, init)).text(), { headers: isAllowed ? { 'access-control-allow-origin': allowed } : {} })
+    return Object.defineProperty(response, 'type', { value: 'basic' })
+  }
+  const glbp = createGlbp(world.options({ env: { ...env, fetch: fetchLikeNode } }))
+  glbp.start()
+  await vi.dynamicImportSettled()
+  await world.pass(20_000)
+  glbp.stop()
+  return glbp.gateways.length
+}
+
+it("a test runner's page obeys the agent's origins, although Node does not", async () => {
+  const page = 'http://localhost:3000'
+  expect(await gatewaysUnderNode(page, 'https://shop.example.com')).toBe(0)
+  for (const allowed of [page, '*']) expect(await gatewaysUnderNode(page, allowed)).toBeGreaterThan(0)
+})

@@ -1,7 +1,7 @@
 import { compareStamps, refreshMs, stampOf } from './accept.js'
 import type { Follower } from './follow.js'
 import type { Core } from '../core.js'
-import { fetchOrAbort } from '../env.js'
+import { fetchPool } from '../dev-server.js'
 import { jitter, within } from '../time.js'
 import type { GlbpOptions, Pool, Source } from '../types.js'
 
@@ -107,7 +107,7 @@ export class Push {
     const url = `${agent}?wait=${WAIT_S}s&stamp=${encodeURIComponent(asked ? stampOf(asked) : '')}`
     try {
       const [status, value] = await within(env, LATE_MS, async (signal) => {
-        const answer = await fetchOrAbort(env, url, { cache: 'no-store', credentials: 'omit', signal })
+        const answer = await fetchPool(env, url, { cache: 'no-store', signal })
         return [answer.status, answer.ok ? ((await answer.json()) as unknown) : undefined]
       }, abort.signal)
       if (this.#end !== end) return

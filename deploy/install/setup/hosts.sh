@@ -8,7 +8,8 @@ host_names=''  # for the client: the names of all hosts, including those of earl
 other_names='' # those in --hosts, without this host's
 own_name=''
 own_ip='' # this host's address, if --hosts gives one
-removed_names='' removed_ips=''
+file_names=''  # those that nginx has now
+removed_names='' removed_ips='' removes_listed_host=false
 is_leaving=false # --remove-host names this host
 
 # url_of NAME
@@ -16,9 +17,9 @@ url_of() {
     echo "https://$1${authority#"$site_name"}"
 }
 
-# ipv4_of NAME: prints nothing if it has no such address.
-ipv4_of() {
-    getent ahostsv4 "$1" | awk '{ print $1; exit }'
+# ipv4s_of NAME: prints each of its IPv4 addresses on a line.
+ipv4s_of() {
+    getent ahostsv4 "$1" | awk '!seen[$1]++ { print $1 }'
 }
 
 # route_field ROUTE NAME: prints the word after NAME in a line of "ip route".
@@ -40,7 +41,7 @@ is_local() {
 read_entry() {
     name=${1%=*}
     case $client:$name in true:*.* | false:*) ;; *) name=$name.$site_name ;; esac
-    public_ip=$(ipv4_of "$name")
+    public_ip=$(ipv4s_of "$name" | head -n 1)
     case $1 in *=*) ip=${1#*=} ;; *) ip=$public_ip ;; esac
 }
 
@@ -108,7 +109,6 @@ add_named_host() {
 
 # The names of earlier runs stay, in their order.
 list_host_names() {
-    file_names=''
     ! has_includes || must_learn include-facts <"$INCLUDES/server.conf"
     for name in $file_names $given_names; do
         has_word "$name" "$host_names $removed_names" || host_names="$host_names $name"
@@ -127,6 +127,7 @@ find_hosts() {
         read_entry "$entry"
         if is_removed; then
             mark_removed
+            removes_listed_host=true
         elif $client; then
             add_named_host
         elif [ -z "$ip" ]; then

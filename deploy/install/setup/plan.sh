@@ -61,6 +61,7 @@ check_prerequisites() {
     check_agent_port
     ! lacks_nginx_file || check_own_health_port
     plan_peers
+    warn_of_unknown_removal
     if $client; then check_for_client; else check_for_address_alone; fi
     check_other_hosts
     check_address
@@ -74,7 +75,11 @@ plan_services() {
     if changes_config || { $for_address && ! $was_set_up; }; then needs reload; fi
     [ "$address" != none ] || return 0
     if ! $was_set_up || [ -z "$config_addresses" ]; then needs start-forwarder; fi
-    [ -z "$config_addresses" ] || has_word "$address" "$config_addresses" || adds_further_address=true
+    if [ -n "$config_addresses" ] && ! has_word "$address" "$config_addresses"; then
+        adds_further_address=true
+        warning "this host has the virtual address $config_addresses, and gets $address too. If that is a mistake," \
+            "follow \"Changes and removal\" in modes/forwarders.md."
+    fi
     if agent_lacks_address; then
         needs reload
         needs restart-glbpd-forward

@@ -6,14 +6,29 @@ DRAIN_FIRST='run "glbpctl drain all --wait" on it first'
 check_removal() {
     [ -n "$removed_hosts" ] || return 0
     read_status
-    ! $is_leaving || ! $is_serving || problem "this host still has users: $DRAIN_FIRST"
+    if $is_leaving && $is_serving; then
+        problem "this host still has users: $DRAIN_FIRST"
+    elif $is_leaving && ! $agent_runs && is_configured && is_enabled glbpd; then
+        problem "glbpd is not running, so this host may still have users: start it, and $DRAIN_FIRST"
+    fi
     for ip in $removed_ips; do
-        ! has_word "$ip" "$serving_ips" || problem "the host at $ip still has users: $DRAIN_FIRST"
+        has_word "$ip" "$serving_ips" || continue
+        case "$lost_nodes " in
+        *"=$ip "*) problem "the host at $ip still has users, and its agent is not heard: start glbpd there, and $DRAIN_FIRST. Or stop its BFF" ;;
+        *) problem "the host at $ip still has users: $DRAIN_FIRST" ;;
+        esac
     done
-    for ip in $(getent ahostsv4 "$site_name" | awk '!seen[$1]++ && $1 !~ /^127\./ { print $1 }'); do
+    for ip in $(ipv4s_of "$site_name" | grep -v '^127\.'); do
         ! has_word "$ip" "$(without "$removed_ips" "$config_addresses")" ||
             warning "$site_name still leads to the removed host at $ip, which would keep serving an old app. Change that DNS record."
     done
+}
+
+# After plan_peers. That is a typing mistake, or a command that is repeated.
+warn_of_unknown_removal() {
+    [ -n "$removed_hosts" ] && [ -z "$removed_peers" ] && ! $removes_listed_host || return 0
+    [ "$(without "$file_names" "$removed_names")" != "$file_names" ] ||
+        warning "$removed_hosts is neither in --hosts nor a peer of this host, so there is nothing to remove."
 }
 
 # A dead host cannot leave by itself.
@@ -34,13 +49,14 @@ has_no_connections() {
 
 # With this setting, the agent takes its gateway out of the pool as it stops. The file gets it only for that moment.
 stop_agent_for_good() {
-    edit_config leaves=true <"$CONFIG"
+    cat "$CONFIG" >"$work/kept"
+    edit_config leaves=true <"$work/kept"
     stop_at_problems
     on_failure "glbpctl reload"
     create "$CONFIG" root 644 cat "$work/gateway.json" >/dev/null
     glbpctl reload >/dev/null || die "the agent has not loaded $CONFIG"
     systemctl stop glbpd
-    create "$CONFIG" root 644 cat "$work/old-${CONFIG##*/}" >/dev/null
+    create "$CONFIG" root 644 cat "$work/kept" >/dev/null
     keep_changes
 }
 

@@ -49,6 +49,12 @@ print_deploy_command() {
     esac
 }
 
+# die_with_doctor TEXT…
+die_with_doctor() {
+    glbpctl doctor >&2 || true
+    die "$@"
+}
+
 fail_with_doctor() {
     cat "$work/doctor"
     die "this host is set up, but doctor finds a problem"

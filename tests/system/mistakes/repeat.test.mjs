@@ -70,9 +70,22 @@ describe('a repeated command', SIDE_BY_SIDE, () => {
     await doctorPrints(host, 0, WORKS);
   });
 
+  clientTrial('undoes a new host that lacks the client of the others, or has it alone, and leaves no gateway behind', { hosts: 3 }, async (hosts) => {
+    const [host, other, third] = hosts;
+    const [old, all] = ['10.0.0.1,10.0.0.2', '10.0.0.1,10.0.0.2,10.0.0.3'];
+    await setUp([host, other], { ...ADDRESS_ONLY, hosts: old });
+    await restores(third, () => fails(third, { address: ADDRESS }, /run the command on the old hosts first/, UNDONE));
+    await host.untilWeights([100, 100]);
+
+    await setUp([host, other], { hosts: 'bff-1,bff-2' });
+    for (const { root } of [host, other]) await root.run(`${inConfig('s|"transport"|"url_allow": "https://*.shop.example.com", &|')}; glbpctl reload`);
+    await restores(third, () => fails(third, { ...ADDRESS_ONLY, hosts: all }, /do not accept this host's gateway\. If they have the client, add --client/, UNDONE));
+    assert.match(await setUp(hosts, { address: ADDRESS }), READY);
+  });
+
   trial('adds a second address, and keeps the first', { hosts: 2 }, async (hosts, site) => {
     await setUp(hosts);
-    assert.match(await setUp(hosts, { address: '10.0.0.102' }), /^ {2}groups\[0\]\.addresses: add "10\.0\.0\.102"$[^]*^restarted glbpd-forward$/m);
+    assert.match(await setUp(hosts, { address: '10.0.0.102' }), /^warning: .* gets 10\.0\.0\.102 too[^]*^ {2}groups\[0\]\.addresses: add "10\.0\.0\.102"$[^]*^restarted glbpd-forward$/m);
     await doctorPrints(hosts[0], 0, WORKS);
     assert.deepEqual(await hostsBehindAddress(site), ['bff-1', 'bff-2']);
     await site.network.client.run('curl', '-sf', '-m', '5', '--noproxy', '*', 'http://10.0.0.102/');
@@ -98,6 +111,11 @@ describe('a repeated command', SIDE_BY_SIDE, () => {
     await refuses(host, {}, /transport\.peers in \S+ comes from a variable, so this command cannot add "10\.0\.0\.3"/);
     await useTransport('"multicast": {}');
     await changesNothing(host, () => succeeds(host));
+    await host.root.run("printf '10.0.0.%s agents\\n' 1 2 3 >>/etc/hosts; echo multi on >/etc/host.conf");
+    await useTransport('"peers": "agents"');
+    await changesNothing(host, () => succeeds(host));
+    await useTransport('"peers": "fd00::2"');
+    await changesNothing(host, () => succeeds(host, {}, /^note: no peer in \S+ has an IPv4 address/m));
     await useTransport('"peers": "bff-1, bff-2"');
     await succeeds(host);
     assert.deepEqual(await peersOf(host), ['bff-1', 'bff-2', '10.0.0.3']);
@@ -118,6 +136,7 @@ describe('a repeated command', SIDE_BY_SIDE, () => {
     assert.deepEqual(await readers(), [true, true, false, false]);
     await succeeds(host, { 'remove-page': APP }, /^ {2}http\.cors: remove "capacitor:/m);
     assert.deepEqual(await readers(), [true, false, false, false]);
+    await succeeds(host, { check: true, page: 'http://localhost:5173' }, /^warning: http:\/\/localhost:5173 is a development server/m);
     await refuses(host, { 'remove-page': PAGE }, /--remove-page leaves no origin/);
 
     await host.root.run(`${inConfig('s/"cors": .*/"cors": []/')}; glbpctl reload`);
@@ -133,7 +152,12 @@ describe('--remove-host', SIDE_BY_SIDE, () => {
     await refuses(host, options, /the host at 10\.0\.0\.3 still has users: run "glbpctl drain all --wait" on it first/);
     await refuses(third, options, /this host still has users/);
 
-    await third.root.run('glbpctl drain all --wait');
+    await changesNothing(host, () => succeeds(host, { 'remove-host': 'bff3' }, /^warning: bff3 is neither in --hosts nor a peer/m));
+
+    await third.root.run('systemctl stop glbpd');
+    await refuses(third, options, /glbpd is not running, so this host may still have users/);
+    await refuses(host, options, /still has users, and its agent is not heard: start glbpd there/);
+    await third.root.run('systemctl start glbpd; glbpctl drain all --wait');
     const idle = third.root.start('idle', `exec 3<>/dev/tcp/${ADDRESS}/80; echo GET / HTTP/1.1 >&3; echo open; exec sleep 300`);
     await eventually(() => assert.match(idle.text(), /open/));
     await changesNothing(third, () => fails(third, options, /still has connections at its virtual address/));

@@ -80,7 +80,7 @@ START_TEST(only_live_members_and_healthy_gateways_count)
                      "agent_runs='true'\nheard_ips='10.0.0.2 10.0.0.3'\nforwarding_ips='10.0.0.2'\n"
                      "loaded_addresses='10.0.0.101'\nlisted_origins='https://a:8443 "
                      "https://b'\nhealthy_origins='https://a:8443'\n"
-                     "is_serving='false'\nserving_ips=''\nlost_nodes=''\n");
+                     "is_in_pool='false'\nis_serving='false'\nserving_ips=''\nlost_nodes=''\n");
 
     out = start_output();
     glbp_status_print_facts(NULL, out);
