@@ -69,8 +69,7 @@ async function startUsers(t, users) {
 /** Waits until each of these hosts, and no other, has served the script again. */
 async function untilServedBy({ script }, names) {
   const start = script.servedBy.length;
-  await until(`orders at ${names}`, () => names.every((name) => script.servedBy.includes(name, start)), 120_000);
-  assert.deepEqual([...new Set(script.servedBy.slice(start))].sort(), names);
+  await eventually(() => assert.deepEqual([[...new Set(script.servedBy.slice(start))].sort(), script.failures], [names, []]), 90_000);
 }
 
 async function turnClientOn(live, { tabs }) {

@@ -8,7 +8,7 @@ const PAUSE_MS = 200;
 export class Script {
   /** The hosts that have applied its orders, in turn. */
   servedBy = [];
-  #failures = [];
+  failures = [];
   #orders = [];
   #headers = [];
   #isWorking = false;
@@ -44,7 +44,7 @@ export class Script {
       this.#orders.push(id);
       const { code, output } = await this.#post(`/api/orders/${id}`);
       if (code === 0) this.servedBy.push(/"host":"(.*?)"/.exec(output)[1]);
-      else this.#failures.push(`${new Date().toISOString()} ${id}: ${output}`);
+      else this.failures.push(`${new Date().toISOString()} ${id}: ${output}`);
       await sleep(PAUSE_MS);
     }
   }
@@ -57,7 +57,7 @@ export class Script {
   /** No request may have failed, and each order must have been applied once. Resolves with their number. */
   async assertUnharmed() {
     await this.stop();
-    assert.deepEqual(this.#failures, []);
+    assert.deepEqual(this.failures, []);
     assert.deepEqual(this.#orders.filter((id) => this.users.timesApplied(id) !== 1), [], 'orders that were not applied once');
     return this.#orders.length;
   }

@@ -80,8 +80,11 @@ export class LiveSite {
   }
 
   /** The site's name now leads to this address, as after a change in DNS. Open connections stay where they are. */
-  pointNameAt(address) {
-    return this.site.network.router.run('nft', `flush chain ip site incoming; add rule ip site incoming ip daddr ${SITE_ADDRESS} dnat to ${address}`);
+  async pointNameAt(address) {
+    const { router } = this.site.network;
+    // The router is also the switch. Its NAT must not see the segments that one host relays to another.
+    await router.run('sysctl', '-eqw', 'net.bridge.bridge-nf-call-iptables=0');
+    await router.run('nft', `flush chain ip site incoming; add rule ip site incoming ip daddr ${SITE_ADDRESS} dnat to ${address}`);
   }
 
   /** Deploys the app with these files. */
