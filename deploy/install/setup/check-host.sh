@@ -85,6 +85,14 @@ check_health_route() {
     fi
 }
 
+# An earlier --health stays in force when the BFF gets glbpGateway().
+note_other_health_route() {
+    usual=http://127.0.0.1:$(health_port)/health
+    [ "$(ask_bff "$usual" "$work/usual")" != "$(ask_bff "$usual-no-such-route" "$work/other")" ] || return 0
+    note "the agent checks $health, but the BFF also has the route /health. If that one tests what the BFF needs," \
+        "as the option ready of glbpGateway() does, pass --health $usual."
+}
+
 check_bff() {
     status=$(ask_bff "$health" "$work/health")
     case $status in

@@ -38,6 +38,7 @@ check_for_client() {
     check_site_block || return 0
     choose_health_target
     check_bff
+    [ "$health_path" = /health ] || note_other_health_route
 }
 
 # On a host that is set up, doctor finds what has gone wrong since. With the includes, the BFF was checked for the client.
@@ -101,19 +102,20 @@ plan() {
     stop_at_problems
 }
 
-# For a host that has files already.
 print_plan() {
     if $is_leaving; then
         echo "would take this host out of the cluster, and disable glbpd's units"
         return
     fi
-    is_configured || return 0
+    ! lacks_nginx_file || echo "would write $NGINX_FILE, and reload nginx"
     ! $client || has_current_includes || echo "would write the includes in $INCLUDES, and reload nginx"
+    [ -e "$KEY" ] || [ -z "$key" ] || echo "would write $KEY"
+    is_configured || echo "would write $CONFIG"
     ! changes_config || { echo "would change $CONFIG:" && cat "$work/changes"; }
     for name in glbpd glbpd-forward; do
         if is_needed "restart-$name" && systemctl --quiet is-active $name; then echo "would restart $name"; fi
     done
-    for name in $(new_units); do
+    for name in $(! needs_agent || echo glbpd) $(new_units); do
         systemctl --quiet is-active "$name" || echo "would start $name"
     done
 }

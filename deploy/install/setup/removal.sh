@@ -66,8 +66,12 @@ leave_cluster() {
         die "this host still has connections at its virtual address, such as WebSockets or long requests. Wait until they have ended," \
             "or end them with systemctl restart nginx. Then run this command again"
     [ "$unit" = none ] || systemctl --quiet disable --now "glbpd-drain@$unit"
+    systemctl --quiet disable --now glbpd-forward glbpd-handover
+    if [ -d /run/glbpd-forward ]; then # while the agent runs, which tells the other hosts to stop relaying to this one
+        glbpctl forward --cleanup
+        rm -r /run/glbpd-forward
+    fi
     ! systemctl --quiet is-active glbpd || stop_agent_for_good
-    systemctl --quiet disable --now glbpd glbpd-handover glbpd-forward
-    [ ! -d /run/glbpd-forward ] || glbpctl forward --cleanup
+    systemctl --quiet disable glbpd
     echo "This host has left the cluster, and glbpd's units are disabled. To uninstall glbpd, follow \"Uninstall\" in hosts.md."
 }

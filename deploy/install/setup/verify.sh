@@ -24,7 +24,7 @@ print_next_steps() {
         echo "Next, give the site a floating IP or DNS records, as modes/entry.md describes."
     else
         pointing=", then point $site_name at $address"
-        [ "$site_name" != "$address" ] || pointing=''
+        ! has_word "$address" "$(ipv4s_of "$site_name")" || pointing=''
         echo "Test the address from a user's machine$pointing:"
         echo "  curl -fsS --fail-early -m 5 -o /dev/null --http1.1 -H 'Connection: close' --connect-to ::$address: '$site/?[1-30]'"
     fi
@@ -74,13 +74,14 @@ conclude() {
     done <"$work/hosts"
     if [ -n "$remaining" ]; then
         echo "This host is ready. Run the same command on:$remaining"
+        [ -z "$new_peers" ] || echo "Every old host needs it too, so that it gets the new peer."
     elif is_in_transition; then
         echo "This host is ready. When the command has run on all hosts, glbpctl doctor must find nothing wrong."
     else
         # The forwarders need a few seconds to test the path between them.
         ! $for_address || within 20 doctor_passes stage=until-tested || doctor_passes || fail_with_doctor
         if $client; then ask_doctor_about_pages; else cat "$work/doctor"; fi
-        ! $client || echo "All hosts are ready. Next, add the client to your app, as https.md describes."
+        ! $client || echo "All hosts are ready. If your app lacks the client, add it next, as https.md describes."
         ! $for_address || print_next_steps
     fi
 }

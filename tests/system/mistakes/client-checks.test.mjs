@@ -121,7 +121,7 @@ describe('glbpd-setup --client', SIDE_BY_SIDE, () => {
   clientTrial('notes what the client will lack, and nothing else', {}, async ([host]) => {
     for (const [layout, note] of NOTED) {
       await useSite(host, siteFile(layout));
-      await changesNothing(host, () => succeeds(host, { check: true }, /^note: .*\nThe prerequisites are met/, note));
+      await changesNothing(host, () => succeeds(host, { check: true }, /^note: .*\n(would .*\n)*The prerequisites are met/, note));
     }
     for (const layout of ACCEPTED) {
       await useSite(host, siteFile(layout));

@@ -13,7 +13,7 @@ export const TOO_LARGE = '-d "$(seq 999)"';
 export const READABLE_413 = /^HTTP\/1\.1 413 [^]*^Access-Control-Allow-Origin: https:\/\/shop\.example\.com$/m;
 export const SERVER_INCLUDE = 'include glbpd/server*.conf;';
 export const API_INCLUDE = 'include glbpd/api*.conf;';
-export const READY = /^nothing is wrong\nAll hosts are ready\. Next, add the client/m;
+export const READY = /^nothing is wrong\nAll hosts are ready\. If your app lacks the client/m;
 export const UNDONE = /^glbpd-setup: the changes of this run were undone\n$/m;
 
 /**

@@ -22,7 +22,7 @@ describe('glbpd-setup --client', SIDE_BY_SIDE, () => {
     await useSite(host, siteFile().replace(SERVER_INCLUDE, '').replace(API_INCLUDE, ''));
     await host.root.run(`sed -i -e 's|server_name.*|& ${SERVER_INCLUDE}|' -e 's|location /api/ {|& ${API_INCLUDE}|' /etc/nginx/conf.d/shop.conf
       sed -i 's/16384/20000/' /etc/nginx/nginx.conf`);
-    await changesNothing(host, () => succeeds(host, { check: true }, /^The prerequisites are met\..*\n$/));
+    await changesNothing(host, () => succeeds(host, { check: true }, /^would write the includes .*\n(would .*\n)+The prerequisites are met\..*\n$/));
     const first = await succeeds(host, {}, /^This host is ready\. Run the same command on: bff-2\n$/m);
     const last = await attempt(other, commandOf(other, { hosts: null }).replace('--client', '--hosts bff-1 bff-2 --client'));
     assert.equal(last.code, 0, last.output);

@@ -64,6 +64,18 @@ describe('a repeated command', SIDE_BY_SIDE, () => {
     assert.deepEqual(await hostsBehindAddress(site), ['bff-1', 'bff-2']);
   });
 
+  clientTrial('keeps the health route of the address, and names that of glbpGateway() beside it', {}, async ([host]) => {
+    await host.stopGateway();
+    await host.root.save(`http.createServer(({ url }, response) => response.writeHead(url === '/up' || (url === '/health' && fs.existsSync('/run/new')) ? 200 : 404,
+      { 'Access-Control-Allow-Origin': '*' }).end()).listen(3000)`, '/run/bff.js');
+    host.root.start('bff', 'echo $$ >/run/bff.pid; exec node -e "$(cat /run/bff.js)"');
+    await eventually(() => host.root.run('curl -sf http://127.0.0.1:3000/up'));
+    await succeeds(host, { ...ADDRESS_ONLY, health: 'http://127.0.0.1:3000/up' });
+    assert.doesNotMatch(await succeeds(host, { check: true }), /note/);
+    await host.root.run('touch /run/new');
+    await succeeds(host, { check: true }, /^note: the agent checks \S+\/up, but the BFF also has the route \/health\..* --health http:\/\/127\.0\.0\.1:3000\/health/m);
+  });
+
   clientTrial('undoes an address that the forwarder refuses', { hosts: 3, options: { hosts: 'bff-1,bff-2' } }, async ([host, other]) => {
     await setUp([host, other]);
     await restores(host, () => fails(host, { address: '10.0.0.3' }, /glbpd-forward did not start/, UNDONE));
@@ -163,7 +175,7 @@ describe('--remove-host', SIDE_BY_SIDE, () => {
     await changesNothing(third, () => fails(third, options, /still has connections at its virtual address/));
     await idle.end();
 
-    await restores(third, () => succeeds(third, options, /^This host has left the cluster/m), `cat ${CONFIG}`);
+    await restores(third, () => succeeds(third, options, /^(?![^]*(warning|no agent))[^]*This host has left the cluster/), `cat ${CONFIG}`);
     await host.untilWeights([100, 100]);
     assert.equal(await third.root.run('ls /etc/systemd/system/*.wants; nft list tables; ip route show table local protocol 222'), '');
     await changesNothing(third, () => succeeds(third, options));

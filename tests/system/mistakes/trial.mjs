@@ -93,7 +93,7 @@ export async function refuses(host, options, ...problems) {
 
 /** `--check` finds no problem, and has no note. */
 export const meetsPrerequisites = (host, options) =>
-  changesNothing(host, () => succeeds(host, { check: true, ...options }, /^The prerequisites are met\..*\n$/));
+  changesNothing(host, () => succeeds(host, { check: true, ...options }, /^(would .*\n)*The prerequisites are met\..*\n$/));
 
 /** The refusal of a layout. */
 export const byHand = (cause) => new RegExp(`${cause}.*follow "By hand" in modes/setup\\.md`);
