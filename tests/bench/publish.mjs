@@ -13,6 +13,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { PAGE, READMES, stepsOf, withHeadlines, withTables } from '../support/figures.mjs';
 import { readPage } from '../support/markdown.mjs';
+import { RELEASES } from '../support/releases.mjs';
+
+/** With this sentence, a section is exempt from the release that the page names. */
+const UNRELEASED = 'This section was measured with the current, unreleased version.';
 
 const rewrite = (path, change) => writeFileSync(path, change(readFileSync(path, 'utf8')));
 const stepNamed = (name) => stepsOf(readPage(PAGE)).find((step) => step.name === name);
@@ -39,7 +43,10 @@ const { intro } = readPage(PAGE);
 const [{ model }] = cpus();
 const version = execFileSync('deploy/version', { encoding: 'utf8' }).trim();
 if (!intro.spans.includes(model)) refuse(`${PAGE} was measured on another processor. To use this one, name \`${model}\` there, and run all steps.`);
-if (!intro.text.includes(`glbpd ${version}`)) refuse(`${PAGE} is about another release. Name glbpd ${version} there, and run each step that this release affects.`);
+const isAboutThisTree = (name) => intro.text.includes(`glbpd ${version}`) || (!RELEASES.includes(version) && stepNamed(name).text.includes(UNRELEASED));
+if (!names.every(isAboutThisTree))
+  refuse(`${PAGE} is about another release. Name glbpd ${version} there, and run each step that this release affects.
+Before a release, you can instead write this in each section that you run: ${UNRELEASED}`);
 
 delete process.env.GLBPD; // The programs would measure that instead of this tree.
 execFileSync('bash', ['-ec', `cmake --fresh --preset release -DGLBP_TESTS=ON

@@ -81,6 +81,8 @@ class Namespace {
 
 /** How long after its return a host may still announce an address whose probe was lost: 50 ms, and a margin. */
 const UNPROBED_MS = 200;
+const LINK_KBIT_S = 100_000;
+const LINK_QUEUE_MS = 100;
 const MAC_PREFIX = '02:00:00:00:00:0';
 const hostNumbersIn = (text) => [...text.matchAll(new RegExp(`${MAC_PREFIX}(\\d)`, 'g'))].map((match) => Number(match[1]));
 
@@ -88,6 +90,7 @@ export class Network {
   #hosts = new Map();
   #extras = [];
   #consoleOutput;
+  #link;
   /** The router's neighbour cache: address -> { number of the host, since }. */
   neighbours = new Map();
 
@@ -108,6 +111,19 @@ export class Network {
       const [number] = hostNumbersIn(line);
       if (number && this.neighbours.get(address)?.number !== number) this.neighbours.set(address, { number, since: now() });
     });
+  }
+
+  /** Puts a link of 100 Mbit/s with that round trip between the client and the router, for IPv4. `program` is ../link/link.c. */
+  async delayClient(program, roundTripMs) {
+    const { router, client } = this;
+    this.#link = new Process(router.argv(program, roundTripMs, LINK_KBIT_S, LINK_KBIT_S, LINK_QUEUE_MS), { log: this.console.log, talk: true });
+    const { stdin, stdout } = this.#link.child;
+    stdin.on('error', () => {}).write('\n'); // Its reply shows that both devices exist.
+    await Promise.race([once(stdout, 'data'), this.#link.exited]);
+    assert.equal(this.#link.exit, null, `the link has exited: ${this.#link.text()}`);
+    await run(['nsenter', `--net=/proc/${this.#link.pid}/ns/net`, 'ip', 'link', 'set', 'uplink', 'netns', client.name]);
+    await router.ip('link set downlink addrgenmode none', 'link set downlink up', 'route add 10.9.0.1/32 dev downlink');
+    await client.ip('link set uplink addrgenmode none', 'link set uplink up', 'route replace default dev uplink src 10.9.0.1');
   }
 
   /** Host 1 to 9, with a fresh network stack. */
@@ -198,6 +214,7 @@ export class Network {
   async stop() {
     this.console?.kill('SIGKILL');
     this.monitor?.kill('SIGKILL');
+    this.#link?.kill('SIGKILL');
     await Promise.all([this.router, this.client, ...this.#hosts.values(), ...this.#extras].map((namespace) => namespace?.remove()));
   }
 }

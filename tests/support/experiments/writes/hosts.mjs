@@ -93,9 +93,10 @@ const withShop = (Base) => class extends Base {
     else rmSync(file, { force: true });
   }
 
-  /** The BFF finishes its requests before it exits. */
-  async restartBff() {
+  /** The BFF finishes its requests before it exits. The new one starts `downMs` later. */
+  async restartBff(downMs = 0) {
     assert.equal(await this.stop('app'), 0);
+    await sleep(downMs);
     await this.startBff();
   }
 
@@ -176,10 +177,10 @@ export class TrackingShop extends KeepalivedShop {
 }
 
 class GlbpdShop extends withShop(Host) {
-  /** `group` has the settings that an experiment adds. */
+  /** `group` has the settings that an experiment adds. Those of settings() are the group's, except for `http` and those in `topLevel`. */
   configure(group) {
-    const { http, ...own } = this.settings();
-    super.configure({ http, groups: [{ name: 'web', ...own, ...this.site.options.group, ...group }] });
+    const { http, topLevel, ...own } = this.settings();
+    super.configure({ ...topLevel, http, groups: [{ name: 'web', ...own, ...this.site.options.group, ...group }] });
   }
 
   get glbpctl() {

@@ -117,8 +117,12 @@ export class Shop {
 
   /** Arranges the slowest case for a power cut: the page's host is also the leader, and holds any address. */
   async concentrate() {
-    const { site } = this;
     if (!this.usesClient) await this.openPageAt(await this.holder());
+    await this.makeHostLead();
+  }
+
+  async makeHostLead() {
+    const { site } = this;
     if (!this.host.processes.agent) return;
     this.host.configure({ priority: 200, preempt: { enabled: true } });
     await this.host.ctl('reload');
@@ -164,7 +168,8 @@ export class Shop {
 
   /** A request's ID for each time that it was applied. */
   async appliedIds() {
-    return (await this.#finalJournal()).split('\n').filter(Boolean).map((line) => JSON.parse(JSON.parse(line).body));
+    const entries = (await this.#finalJournal()).split('\n').filter(Boolean).map((line) => JSON.parse(line));
+    return entries.filter(({ method }) => method === 'POST').map(({ body }) => JSON.parse(body));
   }
 
   /** The lines of glbpd's services on all hosts, by time. */
