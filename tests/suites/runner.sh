@@ -3,6 +3,7 @@ phase=compute
 jobs=(tests/system/runner/*.test.mjs tests/bench/overload/report.test.mjs)
 ! wants wordings || builds=(release)
 packages=(libc6-dev pkgconf check)
+! wants namespaces || packages+=(iproute2 nftables procps)
 node_modules=(client tests)
 
 run() {
