@@ -5,10 +5,10 @@
  * @typedef {{ at: number, event?: string, text: string, node?: string, other?: string, reason?: string,
  *   cause?: string, command?: string, condition?: string, routine?: boolean,
  *   from?: string | number, to?: string | number, check?: string, up?: boolean }} AgentEvent
- * @typedef {{ name: string, avg: string, gateways: { node: string, state: string }[],
+ * @typedef {{ name: string, avg: string, hold_ms: number, gateways: { node: string, state: string }[],
  *   members: { node: string, alive: boolean, resigned: boolean }[] }} Group
  * @typedef {'role' | 'state' | 'contact' | 'mark'} Track
- * @typedef {{ node: string, track: Track, kind: string, from: number, to?: number, cause: string }} Span
+ * @typedef {{ node: string, track: Track, kind: string, from: number, to?: number, cause: string, beganEarlier?: boolean }} Span
  * @typedef {{ from: number, to: number }} Range
  */
 
@@ -17,16 +17,38 @@ const SPAN_NAMES = {
   removed: 'not in the pool', lost: 'agent silent', stopped: 'agent shut down', oneway: 'one-way link', mark: 'event',
 }
 const BEFORE_EVENTS = 'since before the first event'
+const BEFORE_JOINING = 'since before this agent joined'
 const MARKED_EVENTS = ['command', 'start', 'unclean_exit', 'stall', 'member_back', 'member_restarted', 'peer_weight', 'url']
 /** An event explains a change if it is at most this far from it. */
 const CAUSE_MS = 3000
 const ZOOM_FACTOR = 4
 
+/**
+ * The events in which the agent only caught up after its start: the leader that it found, and the differences between its state
+ * file and its first pool. Their times are not those of the changes.
+ * @param {Group} group @param {AgentEvent[]} events oldest first @param {string} self this agent's node
+ * @returns {Set<AgentEvent>}
+ */
+function catchUpEvents(group, events, self) {
+  // Only the first leader after a start has no predecessor.
+  const index = events.findIndex(({ event, other }) => event === 'avg' && !other)
+  if (index < 0) return new Set()
+  const leader = events[index]
+  const sawElection = leader.node === self || events.slice(0, index).some(({ reason }) => reason === 'no_avg')
+  // The events of one pool have the same time. If the first pool differs in nothing, it has none.
+  const changes = events.slice(index).filter(({ event, at }) => /^gateway/.test(event) && at - leader.at <= group.hold_ms)
+  const firstPool = changes.filter(({ at }) => at === changes[0].at)
+  const isNews = ({ event, node, reason }) => (sawElection && event === 'gateway_new') ||
+    // The start itself changes the agent's own gateway. Only these reasons concern the agent's previous run.
+    (node === self && !['left', 'silent', 'no_answer'].includes(reason))
+  return new Set([...sawElection ? [] : [leader], ...firstPool.filter((event) => !isNews(event))])
+}
+
 /** Replays a group's events into spans. Each track of a node has at most one open span. */
 class Lanes {
   /** @param {Group} group @param {AgentEvent[]} events oldest first @param {string} self this agent's node */
   constructor(group, events, self) {
-    Object.assign(this, { group, events, self })
+    Object.assign(this, { group, events, self, caughtUp: catchUpEvents(group, events, self) })
     /** @type {Span[]} */
     this.spans = []
     this.seed()
@@ -50,17 +72,23 @@ class Lanes {
     this.spans.push({ node, track, kind, from: at, cause })
   }
 
+  /** @type {(node: string, track: Track, kind: string, at: number, cause: string) => void} A span whose beginning the events lack. */
+  find(node, track, kind, at, cause) {
+    this.begin(node, track, kind, at, cause)
+    this.spans.at(-1).beganEarlier = true
+  }
+
   /** The state at the first event is what the first change started from or, without a change, the current state. */
   seed() {
     const { group, events } = this
     const first = (pattern, node) => events.find((event) => pattern.test(event.event) && (!node || event.node === node))
-    const seed = (node, track, kind) => node && kind && this.begin(node, track, kind, events[0].at, BEFORE_EVENTS)
+    const seed = (node, track, kind) => node && kind && this.find(node, track, kind, events[0].at, BEFORE_EVENTS)
     const election = first(/^avg$/)
     seed(election ? election.other : group.avg, 'role', 'leader')
     for (const node of new Set([...group.gateways, ...events].map(({ node }) => node))) {
       const change = first(/^gateway/, node)
       if (!change) seed(node, 'state', group.gateways.find((gateway) => gateway.node === node)?.state)
-      else if (change.event === 'gateway') seed(node, 'state', change.from)
+      else if (change.event === 'gateway' && !this.caughtUp.has(change)) seed(node, 'state', change.from)
     }
     for (const { node, alive, resigned } of group.members) {
       const change = first(/^member/, node)
@@ -111,6 +139,10 @@ class Lanes {
     const { at, text, node = this.self, condition } = event
     const warning = { second_leader: ['role', 'rival'], peer_indirect: ['contact', 'oneway'] }[condition]
     if (MARKED_EVENTS.includes(event.event)) this.spans.push({ node, track: 'mark', kind: 'mark', from: at, to: at, cause: text })
+    if (this.caughtUp.has(event)) {
+      const [track, kind] = { avg: ['role', 'leader'], gateway_left: ['state', 'removed'] }[event.event] ?? ['state', event.to]
+      return this.find(node, track, kind, at, BEFORE_JOINING)
+    }
     switch (event.event) {
       case 'avg':
         // Only this agent was without a leader, for example while it was frozen.
@@ -146,13 +178,22 @@ class Lanes {
 /** @type {Map<string, { selected?: string, zoom: number }>} What the user chose, by group name. */
 const choices = new Map()
 
-/** @type {(span: Span) => string} */
-const spanKey = ({ node, kind, from }) => `${node} ${kind} ${from}`
+/** @type {(span: Span) => string} Marks can share their time. */
+const spanKey = ({ node, kind, from, cause }) => `${node} ${kind} ${from} ${kind === 'mark' ? cause : ''}`
 
 /** @type {(span: Span, now: number) => string} */
-function describeSpan({ node, kind, from, to, cause }, now) {
+function describeSpan({ node, kind, from, to, cause, beganEarlier }, now) {
   if (kind === 'mark') return `${node} at ${time(from)}: ${cause}`
-  return `${node} ${SPAN_NAMES[kind]} from ${time(from)}, for ${ms((to ?? now) - from)}${to == null ? ' so far' : ''}: ${cause}`
+  const [start, duration] = [time(from), ms((to ?? now) - from)]
+  const period = beganEarlier ? `from before ${start}, for at least ${duration}` : `from ${start}, for ${duration}`
+  return `${node} ${SPAN_NAMES[kind]} ${period}${to == null ? ' so far' : ''}: ${cause}`
+}
+
+/** @type {(spans: Span[], selected?: string) => { earlier?: string, later?: string }} Without a selection, `earlier` is the newest span. */
+function neighbours(spans, selected) {
+  const keys = [...new Set(spans.toSorted((a, b) => a.from - b.from).map(spanKey))]
+  const index = keys.includes(selected) ? keys.indexOf(selected) : keys.length
+  return { earlier: keys[index - 1], later: keys[index + 1] }
 }
 
 /** @type {(all: Range, zoom: number, focus: number) => Range} The part of `all` around `focus`. */
@@ -188,16 +229,20 @@ function timelineView(group, events, self, statusTime) { // eslint-disable-line 
     el('div', { class: `lane${range.from <= events[0].at ? ' begins' : ''}`, role: 'group', 'aria-label': node },
       spans.filter((span) => span.node === node).map((span) => spanView(span, range, now, span === chosen)))]
   const zoomButton = (text, level, enabled) => el('button', { 'data-zoom': level, disabled: enabled ? null : '' }, text)
+  // A short bar is too narrow for a finger, and marks can hide each other.
+  const stepButton = (text, key) => el('button', { 'data-span': key, disabled: key ? null : '' }, text)
+  const { earlier, later } = neighbours(spans, selected)
   const started = events.some(({ event }) => event === 'start')
   return el('section', { class: 'timeline', 'data-group': group.name },
     el('header', {}, el('h3', {}, `Timeline, as seen by ${self}`),
-      el('span', {}, zoomButton('Zoom in', zoom + 1, range.to - range.from > 1000), ' ', zoomButton('Zoom out', zoom - 1, zoom > 0))),
+      el('span', { class: 'controls' }, stepButton('Earlier', earlier), stepButton('Later', later),
+        zoomButton('Zoom in', zoom + 1, range.to - range.from > 1000), zoomButton('Zoom out', zoom - 1, zoom > 0))),
     el('small', {}, `Events begin at the dashed line, ${time(events[0].at)}${started ? ', when this agent started' : '; older ones are only in the log'}.`),
     el('div', { class: 'lanes' }, [...new Set(spans.map(({ node }) => node))].sort().flatMap(lane),
       el('div', { class: 'axis' }, [0, .5, 1].map((part) => el('small', {}, time(range.from + part * (range.to - range.from)))))),
     el('ul', { class: 'legend' }, Object.entries(SPAN_NAMES).filter(([kind]) => spans.some((span) => span.kind === kind))
       .map(([kind, name]) => el('li', {}, el('i', { class: kind }), name))),
-    el('p', { class: chosen ? 'detail' : 'detail dim' }, chosen ? describeSpan(chosen, now) : 'Each bar says why it began. Select one to see its times and cause, or to zoom in on it.'))
+    el('p', { class: chosen ? 'detail' : 'detail dim' }, chosen ? describeSpan(chosen, now) : 'Each bar says why it began. Select one, or press Earlier, to see its times and cause, or to zoom in on it.'))
 }
 
 document.addEventListener('click', ({ target }) => {

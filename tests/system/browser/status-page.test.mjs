@@ -231,3 +231,72 @@ clusterTest('the page follows 1,000 events, also after it has missed as many', {
   await draws(other, 'active', /so far: its drain ended/);
   assert.equal(await page.locator('#log li', { hasText: 'draining → active' }).count(), 1);
 });
+
+clusterTest('a restarted follower invents no time or cause for what it finds', THREE, async (cluster, t) => {
+  const leader = cluster.avg();
+  const [follower, lost] = cluster.others(leader);
+  follower.kill('SIGTERM');
+  await follower.agent.exited;
+  lost.crash();
+  await sees(leader, lost, 'down');
+  follower.startAgent();
+  await logs(follower, new RegExp(`gateway ${lost.name}.* down`));
+  const { page, shows, draws, review } = await onPhone(t, follower);
+  await draws(leader, 'leader', /^.* from before .*: since before this agent joined\n$/);
+  await draws(lost, 'state', /^.* down from before .*: since before this agent joined\n$/);
+  await shows(rowOf(lost), /its agent is silent; already down when this agent joined/);
+  await shows('#log', new RegExp(`gateway ${lost.name}, .* → down .*\\s+The agent found this when it joined`));
+  await review('restarted');
+
+  // What happens from now on is dated.
+  leader.crash();
+  await shows(rowOf(leader), /went down .* ago \(probes of its URL fail/);
+  await draws(follower, 'leader', new RegExp(`leader from \\d.*: took over from ${leader.name}`));
+  assert.doesNotMatch(await page.locator(rowOf(lost)).innerText(), /went down/);
+});
+
+clusterTest('a slow agent gives slower updates', { n: 2, period: 500 }, async ({ hosts: [host, other] }, t) => {
+  const { page, shows } = await onPhone(t, host);
+  await shows('#live', /^live$/);
+  let delayMs = 2200;
+  await page.route('**/status', (route) => sleep(delayMs).then(() => route.continue()));
+  await shows('#live', /^live, but the agent responds slowly$/);
+  await page.evaluate(`new MutationObserver(() => { window.wasOld ||= isOld }).observe(document.documentElement, { attributes: true })`);
+  other.ctl('drain', 'web');
+  await shows(rowOf(other), /draining/);
+  delayMs = 3200; // longer than a fast agent may take
+  await page.waitForRequest('**/status');
+  other.ctl('undrain', 'web');
+  await shows(rowOf(other), /active/);
+  assert.ok(!await page.evaluate('window.wasOld'), 'the page said that the agent is not responding');
+  delayMs = 0;
+  await shows('#live', /^live$/);
+});
+
+clusterTest('a finger can press the controls of the timeline, and reach every bar with them', THREE, async (cluster, t) => {
+  const [host] = cluster.hosts;
+  host.ctl('drain', 'web');
+  host.ctl('undrain', 'web');
+  const { page, draws, review } = await onPhone(t, host);
+  await draws(host, 'mark', /undrain/);
+  const smallest = (selector, side) => page.locator(selector).evaluateAll((all, side) => Math.min(...all.map((one) => one[side])), side);
+  for (const [selector, sides, pixels] of [['header button', ['offsetWidth', 'offsetHeight'], 44], ['.lane button', ['offsetHeight'], 24], ['.lane .mark', ['offsetWidth'], 24]])
+    for (const side of sides) assert.ok(await smallest(`.timeline ${selector}`, side) >= pixels, `${side} of ${selector}`);
+
+  const selected = () => page.locator('[aria-pressed=true]').first().getAttribute('data-span');
+  const [earlier, later] = ['Earlier', 'Later'].map((name) => page.getByRole('button', { name, exact: true }));
+  const all = await page.locator('.lane button').evaluateAll((bars) => bars.map(({ dataset }) => dataset.span));
+  const visited = [];
+  while (await earlier.isEnabled()) {
+    await earlier.click();
+    visited.push(await selected());
+  }
+  assert.deepEqual(all.filter((key) => !visited.includes(key)), []);
+  await later.click();
+  assert.equal(await selected(), visited.at(-2));
+  await review('controls');
+
+  // With a mouse, the timeline stays compact.
+  await page.setViewportSize({ width: 1000, height: 800 });
+  assert.ok(await smallest('.lane', 'offsetHeight') < 80);
+});
