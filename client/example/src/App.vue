@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { computed, onScopeDispose, ref, type Ref } from 'vue'
+import { computed, onScopeDispose, ref, watch, type Ref } from 'vue'
 import type { Glbp } from 'glbp-client'
 import { useGLBP } from 'glbp-client/vue'
 import { Cards } from './cards'
@@ -13,32 +13,39 @@ import GatewayCard from './GatewayCard.vue'
 import KillPrompt from './KillPrompt.vue'
 import OrderStatus from './OrderStatus.vue'
 import { readRate } from './settings'
+import { SignsOfLife } from './signs-of-life'
 import StatusBanner from './StatusBanner.vue'
 import { Traffic } from './traffic'
 import TrafficStrip from './TrafficStrip.vue'
 
-const { glbp, events, hints, nodes, agents } = defineProps<{
+const { glbp, events, hints, nodes, statusPages, agents } = defineProps<{
   glbp: Glbp
   events: EventLog
   hints: Ref<string[]>
   nodes: Record<string, string>
+  statusPages: Record<string, string>
   agents: readonly string[]
 }>()
 
 const { gatewayPool, status, activeGateway, fetch } = useGLBP()
 const tick = ref(0)
 const ticking = setInterval(() => tick.value++, 500)
-const cards = new Cards(glbp, gatewayPool, tick)
+const signs = new SignsOfLife()
+glbp.on('probe', (gateway) => signs.noteProbe(gateway))
+const cards = new Cards(glbp, signs, gatewayPool, tick)
 const names = Object.keys(nodes)
 for (const name of names) cards.learn(nodes[name]!, name)
 events.follow(glbp, cards.nameOf)
 
-const election = new Election(agents, events)
-const isWhole = () => cards.list.value.every(({ alive, weight }) => alive && weight > 0)
-const control = names.length ? new Control(names, events, isWhole) : undefined
+const election = new Election(agents, events, signs)
+// The cards must not lag behind the note that no agent responds.
+watch([election.result, election.isSilent], () => tick.value++)
+const control = names.length ? new Control(names, events) : undefined
 const failures = new Failures(events)
 const traffic = new Traffic(fetch, (one) => {
   if (one.url !== undefined && one.node !== undefined) cards.learn(one.url, one.node)
+  const gateway = glbp.gateways.find(({ url }) => url === one.url)
+  if (gateway) signs.noteServed(gateway)
   failures.note(one)
 })
 traffic.setRate(readRate((text) => events.add(text, 'bad')))
@@ -59,11 +66,12 @@ const badge = computed(() => {
   void tick.value
   if (status.value !== 'ok') return status.value
   if (failure.value) return 'failing'
-  return traffic.isWaiting ? 'slow' : 'ok'
+  if (traffic.isWaiting) return 'slow'
+  return cards.list.value.some(({ isConfirmed }) => isConfirmed) ? 'ok' : 'unknown'
 })
 const inUse = computed(() => {
   const card = cards.list.value.find(({ url }) => url === activeGateway.value?.url)
-  return status.value === 'ok' && card?.alive ? card.name : undefined
+  return status.value === 'ok' && card?.alive && card.isConfirmed ? card.name : undefined
 })
 </script>
 
@@ -84,6 +92,7 @@ const inUse = computed(() => {
         v-for="card in cards.list.value" :key="card.url" :card
         :served="traffic.shown.value && (traffic.byUrl.get(card.url) ?? 0)"
         :best="card.name === inUse" :status :role="election.roleOf(card.name)" :is-pool-old="election.isSilent.value"
+        :status-page="control?.lacksAgent(card.name) ? undefined : statusPages[card.name]"
         :refusal="failure?.refusal?.url === card.url ? failure.refusal.status : undefined"
       />
     </div>

@@ -15,6 +15,8 @@ const { card, status, refusal, isPoolOld } = defineProps<{
   refusal: number | undefined
   /** No agent responds. */
   isPoolOld: boolean
+  /** Its agent's status page, while that agent runs. */
+  statusPage: string | undefined
 }>()
 
 const STATES: Record<string, string> = {
@@ -22,9 +24,11 @@ const STATES: Record<string, string> = {
   dead: 'down',
 }
 // If all fail at once, the client blames no gateway, and does not know whether any is well.
-const blind = computed(() => status === 'degraded' || status === 'offline')
+const blind = computed(() => status === 'degraded' || status === 'offline' || !card.isConfirmed)
 const lost = computed(() => !card.alive)
-const tone = computed(() => (lost.value ? 'bad' : blind.value || !card.weight ? 'quiet' : 'good'))
+// The client's own probes may have found a failure first.
+const unfetched = computed(() => (lost.value && card.unfetchedState === 'down' ? undefined : card.unfetchedState))
+const tone = computed(() => (lost.value ? 'bad' : blind.value || !card.weight || unfetched.value ? 'quiet' : 'good'))
 const state = computed(() => (blind.value && !lost.value ? 'unknown' : (STATES[card.state] ?? card.state)))
 // In an outage, the client still ranks the gateways, but only to decide which one to try first.
 const share = computed(() => (blind.value ? 0 : card.share))
@@ -39,7 +43,10 @@ const latency = computed(() => (card.latency === null || blind.value || lost.val
       <span v-if="best && !blind && !lost" class="best" title="this page's requests go there">in use</span>
       <span class="state" :class="tone">{{ state }}</span>
     </h2>
-    <p class="url">{{ card.url.replace(/^https?:\/\//, '') }}</p>
+    <p class="url">
+      {{ card.url.replace(/^https?:\/\//, '') }}
+      <a v-if="statusPage" :href="statusPage" target="_blank" :aria-label="`status page of ${card.name}`">status page</a>
+    </p>
     <dl>
       <div :class="{ old: isPoolOld }"><dt>slot</dt><dd>{{ card.slot ?? '–' }}</dd></div>
       <div :class="{ old: isPoolOld }"><dt>{{ isPoolOld ? 'last weight' : 'weight' }}</dt><dd>{{ card.weight }}</dd></div>
@@ -56,5 +63,8 @@ const latency = computed(() => (card.latency === null || blind.value || lost.val
       </p>
       <div class="bar" aria-hidden="true"><div :style="{ width: `${100 * share}%` }" /></div>
     </div>
+    <p v-if="unfetched" class="unfetched" data-test="unfetched">
+      The agents now list it as <b>{{ unfetched }}</b>. This page has not yet fetched the new pool.
+    </p>
   </article>
 </template>

@@ -1,5 +1,6 @@
 import { computed, shallowRef, type ComputedRef, type Ref } from 'vue'
 import type { Gateway, Glbp } from 'glbp-client'
+import type { SignsOfLife } from './signs-of-life'
 
 /** A gateway as the page shows it, even after it left the pool. */
 export interface Card {
@@ -9,7 +10,11 @@ export interface Card {
   /** Its number in the pool; undefined outside of it. */
   slot: number | undefined
   alive: boolean
+  /** Something shows that it is alive now. */
+  isConfirmed: boolean
   state: string
+  /** Its state in a newer pool, which the client has not fetched yet. */
+  unfetchedState: string | undefined
   weight: number
   latency: number | null
   inFlight: number
@@ -27,10 +32,12 @@ export class Cards {
   readonly list: ComputedRef<Card[]>
   readonly #names = shallowRef(new Map<string, string>())
   readonly #glbp: Glbp
+  readonly #signs: SignsOfLife
 
   /** @param pool,tick change with each event, and every half second: the page returns to its gateway by itself. */
-  constructor(glbp: Glbp, pool: Readonly<Ref<readonly Gateway[]>>, tick: Readonly<Ref<number>>) {
+  constructor(glbp: Glbp, signs: SignsOfLife, pool: Readonly<Ref<readonly Gateway[]>>, tick: Readonly<Ref<number>>) {
     this.#glbp = glbp
+    this.#signs = signs
     for (const { url } of glbp.gateways) this.learn(url, '')
     const learn = () => {
       for (const { url, id } of glbp.pool?.gateways ?? []) this.learn(url, id)
@@ -70,7 +77,9 @@ export class Cards {
       name: this.nameOf(url),
       slot: gateway?.slot,
       alive: gateway?.alive ?? false,
+      isConfirmed: this.#signs.isConfirmed(url),
       state: gateway?.state ?? 'out',
+      unfetchedState: this.#signs.unfetchedState(url, this.#glbp.pool),
       weight: gateway?.weight ?? 0,
       latency: gateway?.latency ?? null,
       inFlight: gateway?.inFlight ?? 0,

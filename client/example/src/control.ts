@@ -1,7 +1,8 @@
-import { ref, shallowRef } from 'vue'
+import { computed, ref, shallowRef } from 'vue'
 import { applies, RESTORE, type Action } from './actions'
 import type { EventLog } from './events'
-import { repeat, sleep } from './repeat'
+import { repeat } from './repeat'
+import { describeStep, type RollingRestart, type Step } from './rolling-restart'
 
 /** For each host, the faults that are in effect. */
 type Faults = Record<string, string[]>
@@ -10,35 +11,38 @@ const POLL_MS = 2000
 const FAULTS_MS = 10_000
 /** The server gives up on an order after 30 s. */
 const ORDER_MS = 35_000
-const RETURN_MS = 30_000
 
 /** Sends orders to the demo's server, one at a time, and follows the hosts' faults. */
 export class Control {
   readonly nodes: readonly string[]
-  /** The order that is running. */
-  readonly running = ref('')
+  /** This page's order that is running, or else a rolling restart, which any page may have ordered. */
+  readonly running = computed(() => this.#order.value || (this.#restarting.value && `Rolling restart, now ${this.#restarting.value}`))
   /** The error of the last order, if it failed. */
   readonly complaint = ref('')
   readonly isServerLost = ref(false)
   /** Whether any host has had a fault since the page was opened. */
   readonly hasSeenFault = ref(false)
+  readonly #order = ref('')
+  readonly #restarting = ref('')
   readonly #faults = shallowRef<Faults>()
   readonly #events: EventLog
-  readonly #isWhole: () => boolean
+  readonly #loggedSteps = new Set<string>()
   #reads = 0
   #latestRead = 0
 
-  /** @param isWhole whether the client has all gateways in rotation. */
-  constructor(nodes: readonly string[], events: EventLog, isWhole: () => boolean) {
+  constructor(nodes: readonly string[], events: EventLog) {
     this.nodes = nodes
     this.#events = events
-    this.#isWhole = isWhole
     // Another tab or a terminal can cause faults too.
     void repeat(POLL_MS, () => this.#readFaults())
   }
 
   has(node: string, { what }: Action): boolean {
     return !!this.#faults.value?.[node]?.includes(what)
+  }
+
+  lacksAgent(node: string): boolean {
+    return this.isServerLost.value || !!this.#faults.value?.[node]?.some((fault) => fault === 'off' || fault === 'agent')
   }
 
   /** Whether the action can be ordered now, for at least one of these hosts. */
@@ -55,21 +59,14 @@ export class Control {
   order(action: Action, nodes: readonly string[]): Promise<void> {
     const targets = this.#targets(action, nodes)
     return this.#run(`${action.label} ${targets.join(', ')}`, async () => {
-      const results = await Promise.allSettled(targets.map((node) => send(node, action.what)))
+      const results = await Promise.allSettled(targets.map((node) => send({ node, what: action.what })))
       for (const result of results) if (result.status === 'rejected') throw result.reason
     })
   }
 
-  /** Restarts one host after the other. Each waits until the client has the one before back. */
+  /** Lets the server restart one host after the other. */
   rollingRestart(): Promise<void> {
-    return this.#run('Rolling restart', async () => {
-      for (const node of this.nodes) {
-        await this.#untilWhole()
-        this.running.value = `Rolling restart, now ${node}`
-        await send(node, 'restart')
-      }
-      await this.#untilWhole()
-    })
+    return this.#run('Rolling restart', () => send({ what: 'roll' }))
   }
 
   #targets(action: Action, nodes: readonly string[]): string[] {
@@ -79,8 +76,8 @@ export class Control {
     })
   }
 
-  async #run(name: string, work: () => Promise<void>): Promise<void> {
-    this.running.value = name
+  async #run(name: string, work: () => Promise<unknown>): Promise<void> {
+    this.#order.value = name
     this.complaint.value = ''
     this.#events.add(`you ordered: ${name}`)
     try {
@@ -90,32 +87,33 @@ export class Control {
       this.#events.add(this.complaint.value, 'bad')
     }
     await this.#readFaults()
-    this.running.value = ''
-  }
-
-  async #untilWhole(): Promise<void> {
-    const end = performance.now() + RETURN_MS
-    // A hidden page sends no routine probes, so it would notice the return late or never. The server waits for the pool anyway.
-    while (!document.hidden && !this.#isWhole()) {
-      if (performance.now() > end) throw new Error(`a gateway is still out of rotation after ${RETURN_MS / 1000} s`)
-      await sleep(200)
-    }
+    this.#order.value = ''
   }
 
   async #readFaults(): Promise<void> {
     const read = ++this.#reads
-    const faults = await ask<Faults>(FAULTS_MS).catch(() => undefined)
+    const state = await ask<{ faults: Faults; rollingRestart: RollingRestart }>(FAULTS_MS).catch(() => undefined)
     // A read that began before an order ended must not replace a later one.
     if (read < this.#latestRead) return
     this.#latestRead = read
-    this.#faults.value = faults
-    this.isServerLost.value = !faults
+    this.#faults.value = state?.faults
+    this.#restarting.value = state?.rollingRestart.current ?? ''
+    for (const step of state?.rollingRestart.steps ?? []) this.#logOnce(step)
+    this.isServerLost.value = !state
     this.hasSeenFault.value ||= this.#targets(RESTORE, this.nodes).length > 0
+  }
+
+  #logOnce(step: Step): void {
+    const key = JSON.stringify(step)
+    if (this.#loggedSteps.has(key)) return
+    this.#loggedSteps.add(key)
+    const { text, tone } = describeStep(step)
+    this.#events.add(text, tone, new Date(step.at))
   }
 }
 
-function send(node: string, what: string): Promise<unknown> {
-  return ask(ORDER_MS, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ node, what }) })
+function send(order: { node?: string; what: string }): Promise<unknown> {
+  return ask(ORDER_MS, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(order) })
 }
 
 async function ask<T>(limitMs: number, init?: RequestInit): Promise<T> {

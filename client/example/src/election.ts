@@ -2,6 +2,7 @@ import { ref, shallowRef } from 'vue'
 import type { Pool } from 'glbp-client'
 import type { EventLog } from './events'
 import { repeat } from './repeat'
+import type { SignsOfLife } from './signs-of-life'
 
 export type Role = 'leader' | 'standby'
 
@@ -18,14 +19,16 @@ export class Election {
   /** The agents have been asked, and none responds. */
   readonly isSilent = ref(false)
   readonly #events: EventLog
+  readonly #signs: SignsOfLife
   /** The agent that last named a leader comes first. */
   #agents: readonly string[]
   #lastLeader: string | undefined
 
   /** @param agents the URLs of their pools. */
-  constructor(agents: readonly string[], events: EventLog) {
+  constructor(agents: readonly string[], events: EventLog, signs: SignsOfLife) {
     this.#agents = agents
     this.#events = events
+    this.#signs = signs
     if (agents.length) void repeat(POLL_MS, () => this.#update())
   }
 
@@ -35,8 +38,14 @@ export class Election {
 
   async #update(): Promise<void> {
     const { pool, isSilent } = await this.#fetchPool()
-    if (isSilent && !this.isSilent.value) this.#events.add('no agent responds, so no leader is known', 'bad')
-    if (pool) this.#report(pool)
+    if (isSilent && !this.isSilent.value) {
+      this.#events.add('no agent responds, so no leader is known', 'bad')
+      this.#signs.noteSilence()
+    }
+    if (pool) {
+      this.#report(pool)
+      this.#signs.notePool(pool)
+    }
     this.isSilent.value = isSilent
     this.result.value = pool && { leader: pool.avg, standby: pool.standby }
   }

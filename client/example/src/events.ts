@@ -20,12 +20,12 @@ export class EventLog {
   readonly lines = shallowRef<readonly Line[]>([])
   #next = 1
 
-  add(text: string, tone: Tone = 'plain'): void {
-    const at = new Date()
+  /** @param at when it happened, if the page learns of it later. */
+  add(text: string, tone: Tone = 'plain', at = new Date()): void {
     const lines = this.lines.value
     const same = lines.find((line) => line.text === text && at.getTime() - line.at.getTime() < TOGETHER_MS)
     const latest = { id: same?.id ?? this.#next++, at, text, tone, times: (same?.times ?? 0) + 1 }
-    this.lines.value = [latest, ...lines.filter((line) => line !== same)].slice(0, KEPT)
+    this.lines.value = [latest, ...lines.filter((line) => line !== same)].sort((a, b) => b.at.getTime() - a.at.getTime()).slice(0, KEPT)
   }
 
   /** @param nameOf the name of the gateway with that url. */

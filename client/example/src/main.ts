@@ -7,7 +7,7 @@ import { readSettings } from './settings'
 import './style.css'
 
 const HINTS = 3
-const { options, nodes } = await readSettings()
+const { options, nodes, statusPages } = await readSettings()
 const events = new EventLog()
 const hints = ref<string[]>([])
 const glbp = createGlbp({
@@ -23,4 +23,4 @@ const glbp = createGlbp({
   },
 })
 glbp.on('recovered', () => (hints.value = []))
-createApp(App, { glbp, events, hints, nodes, agents: options.agents ?? [] }).use(createGlbpPlugin(glbp)).mount('#app')
+createApp(App, { glbp, events, hints, nodes, statusPages, agents: options.agents ?? [] }).use(createGlbpPlugin(glbp)).mount('#app')

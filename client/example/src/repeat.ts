@@ -1,6 +1,6 @@
 import { onScopeDispose } from 'vue'
 
-export const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms))
+const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms))
 
 /** Runs `work` again and again, with a pause between the runs, while the page is visible and the calling component lives. */
 export async function repeat(pauseMs: number, work: () => Promise<void>): Promise<void> {

@@ -6,6 +6,8 @@ export interface Settings {
   options: GlbpOptions
   /** Nodes that the server can harm and mend, name and url; empty where it cannot. */
   nodes: Record<string, string>
+  /** The url of each node's status page, where a browser can reach it. */
+  statusPages: Record<string, string>
 }
 
 const DEFAULT_RATE = 20
@@ -26,11 +28,11 @@ export async function readSettings(): Promise<Settings> {
   try {
     const answer = await fetch('config.json', { cache: 'no-store' })
     if (answer.ok) {
-      const { nodes = {}, ...options } = (await answer.json()) as GlbpOptions & Partial<Pick<Settings, 'nodes'>>
-      return { options, nodes }
+      const { nodes = {}, statusPages = {}, ...options } = (await answer.json()) as GlbpOptions & Partial<Omit<Settings, 'options'>>
+      return { options, nodes, statusPages }
     }
   } catch {
     // A server that knows only files answers with anything: what was built in holds.
   }
-  return { options: frontend, nodes: {} }
+  return { options: frontend, nodes: {}, statusPages: {} }
 }

@@ -108,25 +108,66 @@ export const buttons = {
     assert.equal((await visitor.events()).filter((text) => text.startsWith('you ordered')).length, 2);
   },
 
+  async 'holding Enter kills one gateway, and the next press another'({ open }) {
+    const visitor = await open();
+    const button = visitor.button('top', 'Kill the gateway in use');
+    const orders = async () => (await visitor.events()).filter((text) => text.startsWith('you ordered')).length;
+    await visitor.inUse();
+    await until('the button is enabled', () => button.isEnabled());
+    await button.focus();
+    await visitor.page.keyboard.down('Enter');
+    await visitor.untilIdle();
+    await visitor.page.locator('.card.lost').waitFor();
+    await until('the next gateway is in use', () => button.isEnabled());
+    await visitor.page.keyboard.down('Enter'); // the key is still down, so this is a repeat
+    assert.equal(await orders(), 1);
+    await visitor.page.keyboard.up('Enter');
+    await visitor.page.keyboard.press('Enter');
+    assert.equal(await orders(), 2);
+  },
+
+  async 'a rolling restart goes on after a reload, and the events name each host and the end'({ demo, open }) {
+    const visitor = await open();
+    await visitor.offers('all', ['Rolling restart', 'All off']);
+    const before = pids(demo);
+    await visitor.button('all', 'Rolling restart').click();
+    await until('the first host restarts', () => demo.pid('bff-1', 'bff') !== before[1]);
+    await visitor.reload();
+    await visitor.running.getByText('Rolling restart, now bff-').waitFor();
+    await visitor.offers('all', []);
+    const order = await visitor.page.evaluate(async () => (await fetch('control',
+      { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{"what": "roll"}' })).json());
+    assert.deepEqual(order, { error: 'a rolling restart is running' });
+
+    await visitor.untilIdle();
+    assert.deepEqual(pids(demo).filter((pid) => before.includes(pid)), []);
+    assert.deepEqual((await visitor.events()).filter((text) => text.includes('rolling restart')).reverse(), [
+      ...NODES.flatMap((node) => [`rolling restart: ${node} is restarting`, `rolling restart: ${node} has returned to the pool`]),
+      'the rolling restart has finished',
+    ]);
+    assert.deepEqual((await visitor.tab.requests()).filter(({ error }) => error), []);
+    await visitor.offers('all', ['Rolling restart', 'All off']);
+  },
+
   async 'a rolling restart goes on while its tab is hidden'({ demo, open }) {
-    for (const rate of [0, 5]) {
-      const visitor = await open(`?rate=${rate}`);
-      await demo.untilWhole();
-      const before = pids(demo);
-      // The client has seen the first host go down when the tab is hidden, and the order for that host arrives after that.
-      await visitor.page.route('**/control', async (route) => {
-        if (route.request().postDataJSON()?.node === 'bff-1') {
-          demo.type('b 1');
-          await visitor.card('bff-1').getByText('down', { exact: true }).waitFor();
-          await visitor.hide();
-        }
-        await route.continue();
-      });
-      await visitor.press('all', 'Rolling restart');
-      assert.deepEqual(pids(demo).filter((pid) => before.includes(pid)), []);
-      assert.deepEqual((await visitor.tab.requests()).filter(({ error }) => error), []);
-      await visitor.tab.close();
-    }
+    const visitor = await open();
+    const before = pids(demo);
+    await visitor.button('all', 'Rolling restart').click();
+    await visitor.hide();
+    await until('all hosts have restarted', () => pids(demo).every((pid) => !before.includes(pid)), 60_000);
+    await demo.untilWhole();
+    assert.deepEqual((await visitor.tab.requests()).filter(({ error }) => error), []);
+  },
+
+  async 'a rolling restart stops at a fault from the terminal, and says so'({ demo, open }) {
+    const visitor = await open();
+    const [first, second] = ['bff-1', 'bff-2'].map((node) => demo.pid(node, 'bff'));
+    await visitor.button('all', 'Rolling restart').click();
+    await until('the first host restarts', () => demo.pid('bff-1', 'bff') !== first);
+    demo.type('b 3');
+    await visitor.logs('the rolling restart has stopped: bff-3 has a fault, so bff-2 was not restarted');
+    assert.equal(demo.pid('bff-2', 'bff'), second);
+    await visitor.offers('all', ['All off', 'Restore all']);
   },
 
   async 'the buttons follow faults from the terminal, and one press restores several'({ demo, open }) {

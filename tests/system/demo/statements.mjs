@@ -25,6 +25,18 @@ async function showsNoOldFacts(visitor) {
   });
 }
 
+/** Runs in the page. Collects the signs of health that it ever shows while `condition` matches an element. */
+function recordHealth(condition) {
+  window.signsOfHealth = new Set();
+  new MutationObserver(() => {
+    if (!document.querySelector(condition)) return;
+    for (const { className } of document.querySelectorAll('.badge.ok, .state.good, .best')) window.signsOfHealth.add(className);
+  }).observe(document, { subtree: true, childList: true, attributes: true });
+}
+
+const signsOfHealth = (visitor) => visitor.page.evaluate(() => [...window.signsOfHealth]);
+const showsAllActive = (visitor) => eventually(async () => assert.deepEqual(await visitor.page.locator('.state.good').allInnerTexts(), NODES.map(() => 'active')));
+
 export const statements = {
   async 'an election moves the marks on the cards, and its event names both leaders'({ demo, open }) {
     const visitor = await open();
@@ -113,6 +125,68 @@ export const statements = {
     });
     await visitor.tab.shows('ok');
     assert.doesNotMatch(await visitor.page.getByRole('region', { name: 'Gateways' }).innerText(), /No agent|last weight/);
+  },
+
+  async 'without requests, nothing looks healthy after All off, or after a reload'({ open }) {
+    const visitor = await open('?rate=0');
+    await showsAllActive(visitor);
+    await visitor.page.evaluate(recordHealth, '[data-test=no-agent]');
+    await visitor.press('all', 'All off');
+    await visitor.page.locator('[data-test=no-agent]').waitFor();
+    assert.deepEqual(await signsOfHealth(visitor), []);
+
+    await visitor.page.addInitScript(recordHealth, 'body');
+    await visitor.reload();
+    await visitor.tab.shows('degraded');
+    assert.deepEqual(await signsOfHealth(visitor), []);
+
+    await visitor.press('all', 'Restore all');
+    await visitor.tab.shows('ok');
+  },
+
+  async 'gateways that respond look healthy without any agent'({ demo, open }) {
+    const visitor = await open();
+    await showsAllActive(visitor);
+    for (const node of NODES) process.kill(demo.pid(node, 'agent'), 'SIGKILL');
+    await visitor.reload();
+    await visitor.page.locator('[data-test=no-agent]').waitFor();
+    await visitor.tab.shows('ok');
+    await visitor.inUse();
+    await showsAllActive(visitor);
+  },
+
+  async 'a drained card says that the page has not yet fetched the new pool'({ open }) {
+    const visitor = await open('?rate=0');
+    const node = await visitor.inUse();
+    // Otherwise, the client might fetch the pool right after the drain.
+    await visitor.page.evaluate(() => window.demo.glbp.stop());
+    const note = visitor.page.locator('[data-test=unfetched]');
+    assert.equal(await note.count(), 0);
+    await visitor.press(node, 'Drain');
+    await visitor.card(node).getByText('The agents now list it as draining. This page has not yet fetched the new pool.').waitFor();
+    assert.equal(await note.count(), 1);
+    assert.equal(await visitor.card(node).locator('.state.good').count(), 0);
+
+    await visitor.page.evaluate(() => window.demo.glbp.start());
+    await visitor.card(node).locator('.state', { hasText: 'draining' }).waitFor();
+    assert.equal(await note.count(), 0);
+  },
+
+  async "each card links to its agent's status page, whose links reach the gateways"({ open }) {
+    const visitor = await open();
+    for (const [k, node] of NODES.entries()) {
+      const opened = visitor.page.waitForEvent('popup');
+      await visitor.card(node).getByRole('link', { name: 'status page' }).click();
+      const page = await opened;
+      await page.getByRole('heading', { name: `${node} – glbpd` }).waitFor();
+      await page.getByRole('link', { name: `http://127.0.0.${k + 1}:3000` }).click();
+      await page.getByRole('heading', { name: `The gateway of ${node}` }).waitFor();
+      await page.getByRole('link', { name: '/api/whoami' }).click();
+      await page.getByText(`"node":"${node}"`).waitFor();
+      await page.close();
+    }
+    await visitor.press('bff-1', 'Power off');
+    assert.deepEqual(await Promise.all(NODES.map((node) => visitor.card(node).getByRole('link').count())), [0, 1, 1]);
   },
 
   async 'a host that returns alone does not make the page name a dead leader'({ demo, open }) {
