@@ -83,12 +83,15 @@ class Lanes {
     const { group, events } = this
     const first = (pattern, node) => events.find((event) => pattern.test(event.event) && (!node || event.node === node))
     const seed = (node, track, kind) => node && kind && this.find(node, track, kind, events[0].at, BEFORE_EVENTS)
+    // A change right after the start corrects the state file, whose state may have ended long ago.
+    const isCorrection = (change) => this.caughtUp.has(change) ||
+      (change.node === this.self && change.at - first(/^start$/)?.at <= group.hold_ms)
     const election = first(/^avg$/)
     seed(election ? election.other : group.avg, 'role', 'leader')
     for (const node of new Set([...group.gateways, ...events].map(({ node }) => node))) {
       const change = first(/^gateway/, node)
       if (!change) seed(node, 'state', group.gateways.find((gateway) => gateway.node === node)?.state)
-      else if (change.event === 'gateway' && !this.caughtUp.has(change)) seed(node, 'state', change.from)
+      else if (change.event === 'gateway' && !isCorrection(change)) seed(node, 'state', change.from)
     }
     for (const { node, alive, resigned } of group.members) {
       const change = first(/^member/, node)

@@ -56,8 +56,8 @@ test('a change after the first pool has its time and cause', () => {
 
 test('what the start itself causes has its time and cause', () => {
   const passes = { at: 49, check: 'health', up: true, text: 'Unknown -> Up' };
-  assert.equal(bars('self', 'state', FOUND_LEADER, passes, { at: 50, event: 'gateway', node: 'self', from: 'suspect', to: 'active' }).at(-1),
-    'self active from 50, for 8950 so far: Unknown -> Up');
+  assert.deepEqual(bars('self', 'state', FOUND_LEADER, passes, { at: 50, event: 'gateway', node: 'self', from: 'suspect', to: 'active' }),
+    ['self active from 50, for 8950 so far: Unknown -> Up']);
   assert.deepEqual(bars('other', 'state', NO_LEADER, { ...FOUND_LEADER, at: 500 }, { at: 501, ...JOINS }),
     ['other active from 501, for 8499 so far: joined the pool']);
 });
