@@ -87,6 +87,7 @@ export const buttons = {
       const before = pids(demo);
       const begun = Date.now();
       await visitor.press('all', 'Rolling restart');
+      assert.equal((await visitor.events()).find((text) => text.includes('rolling restart')), 'the rolling restart has finished', demo.output.slice(-2000));
       assert.deepEqual(pids(demo).filter((pid) => before.includes(pid)), []);
       await demo.untilWhole();
       const requests = (await visitor.tab.requests()).filter(({ at }) => at > begun);
