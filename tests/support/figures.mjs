@@ -15,6 +15,8 @@ const HEADLINES = [
   ['Long round trips', '40 ms', 'axios-retry: slowest'],
   ['A first visit', 'the HTTPS setup', 'first visit, cookie'],
   ['A first visit', 'without glbpd', 'first visit, cookie'],
+  ['Both halves of a site', 'healthy: a click', 'the client alone'],
+  ['Both halves of a site', 'healthy: a click', 'keepalived and an nginx `upstream`'],
 ];
 
 /** The sections that have commands: [{ name, commands, text }]. The name is the section's anchor, and the text ends before any subsection. */

@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154  # the other parts set the variables
+# shellcheck shell=sh disable=SC2154,SC2034  # the parts share their variables
 # Part of glbpd-setup: finds the hosts' names and addresses, and this host among them. It changes nothing.
 # It leaves a line for each other host in $work/hosts: its name, its public address, and that of its agent.
 

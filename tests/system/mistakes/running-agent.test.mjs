@@ -57,7 +57,7 @@ describe('a running agent gets the address', SIDE_BY_SIDE, () => {
     await runCommand(/run (systemctl restart glbpd);/)(host, output);
     await servesAtOldAddresses(site);
 
-    await edit(addToGroup('"addresses": [ "10.0.0.101" ]'));
+    await edit(`${addToGroup('"addresses": [ "10.0.0.101" ]')}; ${inConfig('s/"port": 3000,//')}`);
     await succeeds(host, { check: true }, /^note: .* has no "ports", so one host gets all connections .* "ports": \[ 80, 443 \]$/m);
     await edit(addToGroup('"addresses": [ "10.0.0.101" ], "ports": [ 80, 8443 ]'));
     await succeeds(host, { check: true }, /^ {2}groups\[0\]\.ports: add 443$/m);
@@ -100,6 +100,6 @@ describe('a running agent gets the address', SIDE_BY_SIDE, () => {
   trial('a second run asks doctor, although a peer runs no forwarder', { hosts: 2 }, async ([host], site) => {
     await startAgents(site);
     await succeeds(host, {}, /Run the same command on: 10\.0\.0\.2$/m);
-    await fails(host, {}, /^This host is set up already/, /only bff-1 serves its virtual addresses/, /doctor finds a problem/);
+    await fails(host, {}, /^This host is set up already/m, /only bff-1 serves its virtual addresses/, /doctor finds a problem/);
   });
 });
