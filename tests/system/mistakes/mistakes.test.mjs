@@ -17,7 +17,7 @@ const reconfigure = (script) => `${inConfig(script)}; systemctl restart glbpd`;
 const listenOn = (address) => `${STOP_NGINX}; ${inSiteFile(`s/listen 443/listen ${address}:443/`)}; nginx`;
 const replaceCertificate = (name) => `${useCertificate(name)}; ${RELOAD}`;
 const inHealthFile = (script) => `sed -i '${script}' ${HEALTH_FILE}; ${RELOAD}`;
-const DROP_ADDRESSES = `systemctl disable --now glbpd-forward glbpd-handover; ${reconfigure('s/"addresses.*//')}`;
+const DROP_ADDRESSES = `systemctl disable --now glbpd-forward glbpd-handover; ${reconfigure('/"addresses":/d; /"ports":/d')}`;
 
 // ---- What must happen. Each function returns a judge of the hosts, which resolves with what doctor printed. ----
 
