@@ -19,10 +19,10 @@ export class Script {
     this.users = users;
   }
 
-  /** Each request has a connection of its own. */
+  /** Each request has a connection of its own. It uses HTTP/1.1, because any reload of nginx can refuse a new HTTP/2 connection, which curl does not open again. */
   #post(path) {
     const { dir, network } = this.users.site;
-    return network.client.attempt('curl', '-sS', '--fail', '-m', '20', '--noproxy', '*', '--cacert', `${dir}/ca.crt`, '-X', 'POST', '--dump-header', '-',
+    return network.client.attempt('curl', '-sS', '--http1.1', '--fail', '-m', '20', '--noproxy', '*', '--cacert', `${dir}/ca.crt`, '-X', 'POST', '--dump-header', '-',
       '--resolve', `shop.example.com:443:${SITE_ADDRESS}`, ...this.#headers.flatMap((header) => ['-H', header]), `https://shop.example.com${path}`);
   }
 
