@@ -68,11 +68,11 @@ END_TEST
 START_TEST(only_live_members_and_healthy_gateways_count)
 {
     json_t *status = json_pack(
-        "{s[{ss, s[{ss, sb, sb}, {ss, sb}, {ss, sb}], s[{ss}], s[{ss, ss}, {ss, ss}]}]}", "groups",
-        "name", "web", "members", "address", "10.0.0.2:3222", "alive", true, "forwards", true,
-        "address", "10.0.0.3:3222", "alive", true, "address", "10.0.0.4:3222", "forwards", true,
-        "addresses", "address", "10.0.0.101", "gateways", "url", "https://a:8443/api", "state",
-        "draining", "url", "https://b", "state", "down");
+        "{ss, s[{ss, s[{ss, sb, sb}, {ss, sb}, {ss, sb}], s[{ss}], s[{ss, ss}, {ss, ss}]}]}",
+        "node", "unlisted", "groups", "name", "web", "members", "address", "10.0.0.2:3222", "alive",
+        true, "forwards", true, "address", "10.0.0.3:3222", "alive", true, "address",
+        "10.0.0.4:3222", "forwards", true, "addresses", "address", "10.0.0.101", "gateways", "url",
+        "https://a:8443/api", "state", "draining", "url", "https://b", "state", "down");
     FILE *out = start_output();
     glbp_status_print_facts(status, out);
     json_decref(status);
@@ -98,6 +98,7 @@ START_TEST(a_gateway_with_weight_serves_even_without_its_agent)
     FILE *out = start_output();
     glbp_status_print_facts(status, out);
     const char *facts = end_output(out);
+    assert_has_line(facts, "is_in_pool='true'");
     assert_has_line(facts, "is_serving='true'");
     assert_has_line(facts, "serving_ips='10.0.0.2'");
     assert_has_line(facts, "lost_nodes='b=10.0.0.2'");
