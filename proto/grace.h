@@ -1,5 +1,5 @@
 /* How long the open connections of a failed gateway are spared, and the flags that carry this.
- * docs/internals/forwarder-rules.md has the table of these values (rules V9, V16 and H5). */
+ * agent/modes/forward/rules.md has the table of these values (rules V9, V16 and H5). */
 #ifndef GLBP_GRACE_H
 #define GLBP_GRACE_H
 

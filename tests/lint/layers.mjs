@@ -50,7 +50,7 @@ function agentViolation(folder, target) {
     return `agent/${folder} may use only ${[...allowed].join(', ')}`;
 }
 
-// What each part of client/src may import, besides itself and `base`. docs/internals/client-internals.md has this order.
+// What each part of client/src may import, besides itself and `base`. client/src/README.md has this order.
 // A part under `types` is at or above its own layer, so it may import only types from there.
 const CLIENT_MAY_IMPORT = {
   base: { code: [] },

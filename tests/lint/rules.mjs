@@ -5,9 +5,9 @@ import { files, finish, read } from './files.mjs';
 
 const RULE_SETS = [
   { page: 'docs/internals/protocol.md', folder: 'tests/protocol/spec', list: 'tests/protocol/mutants/mutants.txt' },
-  { page: 'docs/internals/entry-rules.md', folder: 'tests/unit/entry', list: 'tests/protocol/mutants/entry.txt' },
-  { page: 'docs/internals/forwarder-rules.md', folder: 'tests/unit/forward', list: 'tests/protocol/mutants/forward.txt' },
-  { page: 'docs/internals/handover-rules.md', folder: 'tests/unit/handover', list: 'tests/protocol/mutants/handover.txt' },
+  { page: 'agent/modes/entry/rules.md', folder: 'tests/unit/entry', list: 'tests/protocol/mutants/entry.txt' },
+  { page: 'agent/modes/forward/rules.md', folder: 'tests/unit/forward', list: 'tests/protocol/mutants/forward.txt' },
+  { page: 'agent/modes/handover/rules.md', folder: 'tests/unit/handover', list: 'tests/protocol/mutants/handover.txt' },
 ];
 // A list names each rule that no pure code decides, and the test that covers it instead.
 const EXEMPTION = /^# ([A-Z]\d+) is not decided by pure code: \S/gm;
@@ -46,7 +46,7 @@ const pages = new Set([...texts.map((path) => basename(path)), 'contents.md']);
 /** Pairs of a pattern that finds citations, and a function that says what is wrong with one. */
 const CITATIONS = [
   [RULES, (cited) => cited.match(/[A-Z]\d+/g).filter((rule) => !rules.has(rule))
-    .map((rule) => `there is no rule ${rule}: cite one from docs/internals`)[0]],
+    .map((rule) => `there is no rule ${rule}: cite one from docs/internals/protocol.md, or from a rules.md in agent/modes`)[0]],
   [SECTION, (cited) => `"${cited.replace(/[\s*/#]+/g, ' ')}": cite the number of a rule instead`],
   [NAME, (page) => !pages.has(page) && `there is no ${page}: cite a page that is there`],
 ];

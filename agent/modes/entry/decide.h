@@ -1,5 +1,5 @@
 /*
- * Decides when a runner reads and writes its entry (docs/internals/entry-rules.md). Pure: each
+ * Decides when a runner reads and writes its entry (agent/modes/entry/rules.md). Pure: each
  * input carries the monotonic time, and the caller runs the program.
  *
  *   glbp_entry_see()    with every view, and with a new one before glbp_entry_read()

@@ -1,4 +1,4 @@
-/* Rules V3 to V7 and V9 of docs/internals/forwarder-rules.md: which addresses this host owns and
+/* Rules V3 to V7 and V9 of agent/modes/forward/rules.md: which addresses this host owns and
  * holds, and where it is in the ring. Pure: time is an input, and packets to send are outputs. */
 #ifndef GLBP_FORWARD_OWNERSHIP_H
 #define GLBP_FORWARD_OWNERSHIP_H

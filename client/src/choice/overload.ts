@@ -7,7 +7,7 @@ const LATE_GATEWAYS_MIN = 2
 const ROOM_MS = 30_000
 
 /**
- * The rule of docs/internals/client-internals.md#overload. It has no clock or timer, and changes no gateway. It has these limits:
+ * The rule of client/src/README.md#overload. It has no clock or timer, and changes no gateway. It has these limits:
  * - A spike that fills a queue within a check or two leaves the latency low, and looks like a hang until some slow checks have passed.
  * - If the health route always takes 200 ms or more, two slow or hung BFFs count as an overload, as does one together with
  *   a bad link. A hung one stops counting after about 15 s, but slow ones keep their sessions.

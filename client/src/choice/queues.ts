@@ -14,7 +14,7 @@ const PATIENCE_MAX_MS = 2000
 /** What a queue leaves of a weight. With rendezvous hashing, 0.5 s moves about a tenth of the gateway's pages. */
 export const queueFactor = (queueMs: number): number => Math.exp(-queueMs / QUEUE_SCALE_MS)
 
-/** The rule of docs/internals/client-internals.md#queues. It has no clock or timer, and changes no gateway. */
+/** The rule of client/src/README.md#queues. It has no clock or timer, and changes no gateway. */
 export class Queues {
   readonly #load: RecentLoad
 

@@ -1,5 +1,5 @@
 // Lets a page's requests return to a gateway as soon as a probe has passed there after its timeout. Without that, the gateway would
-// run empty while the others overflow. docs/internals/client-internals.md#readmission has the rule.
+// run empty while the others overflow. client/src/README.md#readmission has the rule.
 import type { Core } from '../core.js'
 import type { LateReply } from '../gateways/evidence.js'
 import type { Latency } from '../gateways/latency.js'

@@ -1,4 +1,4 @@
-// Keeps a PUT, PATCH or DELETE from being applied after a later one of the same URL. docs/internals/client-internals.md has the reasons.
+// Keeps a PUT, PATCH or DELETE from being applied after a later one of the same URL. client/src/README.md has the reasons.
 import type { GlbpInit } from '../types.js'
 import { isWrite } from './kind.js'
 

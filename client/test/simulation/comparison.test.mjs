@@ -153,7 +153,7 @@ describe('the list of accepted harms', { timeout: 0 }, () => {
     ['it lacks sentence', { page: inManual.page }],
     ['it lacks page', { sentence: inManual.sentence }],
     ['docs/client.md does not contain "POSTs are slow."', { ...inManual, sentence: 'POSTs are slow.' }],
-    ['docs/internals/client-internals.md is no page of the manual', { ...inManual, page: 'docs/internals/client-internals.md' }],
+    ['docs/internals/protocol.md is no page of the manual', { ...inManual, page: 'docs/internals/protocol.md' }],
     ['client/CHANGELOG.md is no page of the manual', { ...inManual, page: 'client/CHANGELOG.md' }],
     ['it accepts nothing in its own story', { story: storyOf([], { proxy: true }) }],
   ])('fails with: %s', async (message, change) => {

@@ -1,4 +1,4 @@
-/* unit-entry: the rules of docs/internals/entry-rules.md. */
+/* unit-entry: the rules of agent/modes/entry/rules.md. */
 #include "tests/unit/entry/entry_test.h"
 
 int main(void)

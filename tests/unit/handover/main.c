@@ -1,4 +1,4 @@
-/* unit-handover: the rules of docs/internals/handover-rules.md. */
+/* unit-handover: the rules of agent/modes/handover/rules.md. */
 #include "tests/unit/handover/world.h"
 
 int main(void)
