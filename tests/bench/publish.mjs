@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// Runs the commands of docs/benchmarks.md, and rewrites its tables and the READMEs' figures. Needs root and an idle machine.
+// Runs the commands of docs/benchmarks.md and tests/bench/resources.md, and rewrites their tables and the READMEs' figures.
+// Needs root and an idle machine.
 //
 //   tests/bench/publish.mjs STEP…    a step is the anchor of a section, such as an-election
 //   tests/bench/publish.mjs all      takes about two hours
@@ -11,7 +12,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
-import { PAGE, READMES, stepsOf, withHeadlines, withTables } from '../support/figures.mjs';
+import { allSteps, PAGE, READMES, withHeadlines, withTables } from '../support/figures.mjs';
 import { readPage } from '../support/markdown.mjs';
 import { RELEASES } from '../support/releases.mjs';
 
@@ -19,7 +20,7 @@ import { RELEASES } from '../support/releases.mjs';
 const UNRELEASED = 'This section was measured with the current, unreleased version.';
 
 const rewrite = (path, change) => writeFileSync(path, change(readFileSync(path, 'utf8')));
-const stepNamed = (name) => stepsOf(readPage(PAGE)).find((step) => step.name === name);
+const stepNamed = (name) => allSteps(readPage).find((step) => step.name === name);
 
 function refuse(message) {
   console.error(message);
@@ -36,7 +37,7 @@ async function outputOf(commands) {
   return output;
 }
 
-const known = stepsOf(readPage(PAGE)).map(({ name }) => name);
+const known = allSteps(readPage).map(({ name }) => name);
 const names = process.argv.slice(2).flatMap((name) => (name === 'all' ? known : [name]));
 if (names.length === 0 || !names.every((name) => known.includes(name))) refuse(`name all, or steps from these: ${known.join(', ')}`);
 const { intro } = readPage(PAGE);
@@ -57,7 +58,7 @@ for (const name of names) {
   try {
     const output = await outputOf(stepNamed(name).commands);
     const step = stepNamed(name);
-    rewrite(PAGE, (text) => text.replace(step.text, () => withTables(step, output)));
+    rewrite(step.path, (text) => text.replace(step.text, () => withTables(step, output)));
     for (const readme of READMES) rewrite(readme, (text) => withHeadlines(text, readPage(PAGE)));
     console.error(`${name} is written`);
   } catch (error) {

@@ -1,5 +1,5 @@
-// The page of benchmarks names one release, and the READMEs repeat its figures exactly.
-import { PAGE, READMES, withHeadlines } from '../support/figures.mjs';
+// The pages of benchmarks name one release, and the READMEs repeat their figures exactly.
+import { PAGE, PAGES, READMES, withHeadlines } from '../support/figures.mjs';
 import { readPage } from '../support/markdown.mjs';
 import { commitOf, RELEASES } from '../support/releases.mjs';
 import { finish, read } from './files.mjs';
@@ -8,11 +8,11 @@ const page = readPage(PAGE);
 const [, current] = /^project\(\S+ VERSION (\S+)/m.exec(read('CMakeLists.txt'));
 const releaseOf = (word) => [...RELEASES, current].find((name) => [name, `v${name}`].includes(word)) ?? RELEASES.find((name) => word.startsWith(commitOf(name)));
 
-const mentions = page.text.split('\n').flatMap((text, k) =>
-  (text.match(/\w+(?:\.\d+)*/g) ?? []).map(releaseOf).filter(Boolean).map((release) => ({ release, line: k + 1 })));
-const findings = mentions.filter(({ release }) => release !== mentions[0].release).map(({ release, line }) =>
-  ({ path: PAGE, line, text: `names ${release} besides ${mentions[0].release}: measure again with tests/bench/publish.mjs, and compare no releases here` }));
-if (mentions.length === 0) findings.push({ path: PAGE, line: 1, text: 'names no release: say which one was measured' });
+const mentions = PAGES.flatMap((path) => read(path).split('\n').flatMap((text, k) =>
+  (text.match(/\w+(?:\.\d+)*/g) ?? []).map(releaseOf).filter(Boolean).map((release) => ({ path, release, line: k + 1 }))));
+const findings = mentions.filter(({ release }) => release !== mentions[0].release).map(({ path, release, line }) =>
+  ({ path, line, text: `names ${release} besides ${mentions[0].release}: measure again with tests/bench/publish.mjs, and compare no releases here` }));
+if (mentions[0]?.path !== PAGE) findings.push({ path: PAGE, line: 1, text: 'names no release: say which one was measured' });
 
 for (const path of READMES) {
   const lines = read(path).split('\n');

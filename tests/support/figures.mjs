@@ -1,7 +1,9 @@
-// The tables of docs/benchmarks.md, and the figures that the READMEs repeat from them.
+// The tables of the benchmarks' pages, and the figures that the READMEs repeat from them.
 import assert from 'node:assert/strict';
 
+/** Names the release and the processor for all pages. */
 export const PAGE = 'docs/benchmarks.md';
+export const PAGES = [PAGE, 'tests/bench/resources.md'];
 export const READMES = ['README.md', 'README.zh.md'];
 
 const TABLE = /^\|.*\|\n\| *:?---.*\|\n(?:\|.*\|\n)+/gm;
@@ -28,10 +30,13 @@ export function stepsOf(page) {
   });
 }
 
+/** The steps of all pages, each with its page's `path`. */
+export const allSteps = (readPage) => PAGES.flatMap((path) => stepsOf(readPage(path)).map((step) => ({ ...step, path })));
+
 /** The text of a step, with the tables that its commands printed in place of its own. */
-export function withTables({ name, text }, output) {
+export function withTables({ name, text, path = PAGE }, output) {
   const [printed, own] = [output.match(TABLE) ?? [], text.match(TABLE) ?? []];
-  if (printed.length !== own.length) throw new Error(`${name} has ${own.length} tables in ${PAGE}, but its commands printed ${printed.length}`);
+  if (printed.length !== own.length) throw new Error(`${name} has ${own.length} tables in ${path}, but its commands printed ${printed.length}`);
   const [flaw] = /\b(?:BUSY|ERROR|Infinity|NaN|undefined)\b/.exec(printed.join('')) ?? [];
   if (flaw) throw new Error(`a cell of ${name} says ${flaw}, so the run does not count; repeat it on an idle machine`);
   return text.replaceAll(TABLE, () => printed.shift());

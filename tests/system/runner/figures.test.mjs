@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { PAGE, READMES, stepsOf, withHeadlines, withTables } from '../../support/figures.mjs';
+import { allSteps, PAGE, PAGES, READMES, stepsOf, withHeadlines, withTables } from '../../support/figures.mjs';
 import { Markdown, readPage } from '../../support/markdown.mjs';
 
 const table = (cell) => `| case | time |\n| --- | ---: |\n| a | ${cell} |\n`;
@@ -28,6 +28,12 @@ test('output with a missing table, or with a cell that does not count, is refuse
   for (const cell of ['3; 20 BUSY', 'ERROR', 'NaN s', 'undefined', 'Infinity']) assert.throws(() => withTables(STEPS[1], table(cell)), /does not count/);
 });
 
+test('every page has steps, and no two steps share a name', () => {
+  const steps = allSteps(readPage);
+  assert.deepEqual([...new Set(steps.map(({ path }) => path))], PAGES);
+  assert.equal(new Set(steps.map(({ name }) => name)).size, steps.length);
+});
+
 const withElection = (text) => text.replace(/(?<=until another host leads, median \| )[^|]+\|[^|]+/, '7.77 s | 8.88 s ');
 
 for (const readme of READMES)
@@ -40,12 +46,12 @@ for (const readme of READMES)
   });
 
 /** Runs the check in a copy of the files that it reads, after `change` has edited the page. */
-function checkAfter(t, change) {
+function checkAfter(t, change, page = PAGE) {
   const root = mkdtempSync(join(tmpdir(), 'glbp-figures-'));
   t.after(() => rmSync(root, { recursive: true }));
   const programs = ['lint/figures', 'lint/files', 'support/figures', 'support/markdown', 'support/releases'].map((name) => `tests/${name}.mjs`);
-  for (const path of [PAGE, ...READMES, 'CMakeLists.txt', 'tests/releases.txt', ...programs]) cpSync(path, join(root, path));
-  writeFileSync(join(root, PAGE), change(readFileSync(PAGE, 'utf8')));
+  for (const path of [...PAGES, ...READMES, 'CMakeLists.txt', 'tests/releases.txt', ...programs]) cpSync(path, join(root, path));
+  writeFileSync(join(root, page), change(readFileSync(page, 'utf8')));
   const { status, stdout, stderr } = spawnSync(process.execPath, ['tests/lint/figures.mjs'], { cwd: root, encoding: 'utf8' });
   return { status, output: stdout + stderr };
 }
@@ -54,8 +60,9 @@ test("the check is quiet about the page, and about other programs' versions", (t
   assert.deepEqual(checkAfter(t, (text) => `${text}axios 1.21.1 at 10.15.0.1 took 0.15 s.\n`), { status: 0, output: '' });
 });
 
-for (const [name, change, expected] of [
+for (const [name, change, expected, page] of [
   ['an earlier release', (text) => `${text}It was slower in 0.15.0.\n`, /^docs\/benchmarks\.md:\d+: names 0\.15\.0 besides \d/],
+  ['an earlier release on the second page', (text) => `${text}It was slower in 0.15.0.\n`, /^tests\/bench\/resources\.md:\d+: names 0\.15\.0 besides \d/, PAGES[1]],
   ["an earlier release's tag", (text) => `${text}Check out v0.9.0.\n`, /names 0\.9\.0 besides/],
   ["an earlier release's commit", (text) => `${text}\`writes.mjs --against 5816c11d\`\n`, /names 0\.12\.0 besides/],
   ['no release', (text) => text.replace(/glbpd \d+\.\d+\.\d+/, 'glbpd'), /names no release/],
@@ -63,7 +70,7 @@ for (const [name, change, expected] of [
   ['a renamed row', (text) => text.replace('| 40 ms |', '| 50 ms |'), /"Long round trips" in docs\/benchmarks\.md needs a time in the row "40 ms"/],
 ])
   test(`the check fails for ${name}`, (t) => {
-    const { status, output } = checkAfter(t, change);
+    const { status, output } = checkAfter(t, change, page);
     assert.match(output, expected);
     assert.equal(status, 1);
   });
