@@ -86,7 +86,9 @@ async function growAndShrink({ reader, site }, crowd) {
     assert.equal((await root.run(`cat ${CONFIG}`)).match(/"10\.0\.0\.\d"/g).length, 3, `the peers of ${name}`);
 
   const staying = ['bff-1', 'bff-2', 'bff-4'];
-  await reader.paste(`hosts='${ALL_HOSTS.join(' ')}'\n${removeLoop}`);
+  const [drain, loop] = removeLoop.split(' &&\n');
+  await reader.paste(drain);
+  await runOn(reader, ALL_HOSTS, `hosts='${ALL_HOSTS.join(' ')}'\n${loop}`);
   await untilServedBy(crowd, staying);
   for (const tab of crowd.tabs) assert.notEqual(await tab.untilAtHost(), 'bff-3');
   for (const host of hostsNamed(site, staying)) {
