@@ -103,6 +103,21 @@ describe('a repeated command', SIDE_BY_SIDE, () => {
     await site.network.client.run('curl', '-sf', '-m', '5', '--noproxy', '*', 'http://10.0.0.102/');
   });
 
+  trial('adds a second address that the first host holds already, but not that of another machine', { hosts: 2 }, async (hosts, site) => {
+    const [host, other] = hosts;
+    const second = { address: '10.0.0.102' };
+    await setUp(hosts);
+    await succeeds(host, second);
+    await eventually(async () => assert.match(await host.root.run('glbpctl status'), /10\.0\.0\.102 held by bff-1/));
+
+    await refuses(other, { address: '10.0.0.254' }, /another machine has 10\.0\.0\.254/);
+    // The holder relays half of the connections to the host that lacks the address, so a single check could pass by chance.
+    for (let count = 0; count < 10; count++) await succeeds(other, { ...second, check: true });
+    await succeeds(other, second);
+    await doctorPrints(host, 0, WORKS);
+    await site.network.client.run('curl', '-sf', '-m', '5', '--noproxy', '*', 'http://10.0.0.102/');
+  });
+
   clientTrial('refuses peers on a second network card, until --hosts has them', { hosts: 3 }, async (hosts, site) => {
     const [host] = hosts;
     await site.each(({ root, number }) => root.run(`ip address add 192.168.7.${number}/24 dev eth0`));
