@@ -1,4 +1,4 @@
-// The rows of table.mjs for the ways in which a site tells its BFF its name, and rewrites the BFF's redirects.
+// More rows like those of table.mjs: the ways in which a site tells its BFF its name, and rewrites the BFF's redirects.
 import { BFF, HOST, PROXY_PARAMS, siteWith, TLS } from './site-file.mjs';
 import { adaptRedirect, copySharedHeaders, HOST_STEPS, restoreDefaultRedirect } from './steps.mjs';
 

@@ -7,7 +7,6 @@
 // - `needs`: lines of the shipped files, each with the failure that its removal must cause
 // - `login`: the headers of a user; `socket`: the path of the app's WebSocket; `read`: the status of its GET, unless that is 200
 import { run } from '../../../support/cluster/sh.mjs';
-import { NAMES } from './names.mjs';
 import { PARTNER } from './requests.mjs';
 import { BFF, siteWith, TLS } from './site-file.mjs';
 import {
@@ -40,7 +39,7 @@ const LONGER_PREFIXES = {
     location /api/upload { client_max_body_size 1m; ${BFF}; }`,
 };
 
-const LOCATIONS = {
+export const LOCATIONS = {
   'longer prefixes with deny, limit_req and a body limit': {
     file: siteWith(LONGER_PREFIXES),
     before: { 'GET /api/internal/users': 403, 'POST /api/login 3': 429, 'POST /api/upload of 2 kB': 200 },
@@ -94,7 +93,7 @@ const LOCATIONS = {
   },
 };
 
-const ACCESS = {
+export const ACCESS = {
   'a filter for methods in the server block': {
     file: siteWith({ server: 'if ($request_method !~ ^(GET|HEAD|POST|PUT)$) { return 405; }' }),
     before: { 'DELETE /api/orders': 405 },
@@ -166,7 +165,7 @@ const ACCESS = {
   },
 };
 
-const CACHES_AND_ERRORS = {
+export const CACHES_AND_ERRORS = {
   'proxy_cache with stale responses in the API\'s location': { file: siteWith({ http: CACHE_ZONE, api: `${STALE_CACHE} ${BFF};` }) },
   'proxy_cache with stale responses in the http block': {
     file: siteWith({ http: `${CACHE_ZONE} ${STALE_CACHE}` }),
@@ -183,7 +182,7 @@ const CACHES_AND_ERRORS = {
   },
 };
 
-const HEADERS = {
+export const HEADERS = {
   'HSTS and proxy_hide_header in the http block': {
     file: siteWith({ http: 'add_header Strict-Transport-Security max-age=600 always; proxy_hide_header X-Powered-By;' }),
   },
@@ -219,5 +218,3 @@ const HEADERS = {
   'a BFF that allows only a partner': { file: siteWith({}), bff: { cors: () => PARTNER }, steps: [replaceBffOrigin], otherwise: DOCTOR },
   'a BFF that allows *': { file: siteWith({}), bff: { cors: () => '*' }, steps: [replaceBffOrigin], otherwise: BROWSER },
 };
-
-export const SHAPES = { ...LOCATIONS, ...ACCESS, ...CACHES_AND_ERRORS, ...HEADERS, ...NAMES };
