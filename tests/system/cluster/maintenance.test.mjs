@@ -60,6 +60,12 @@ function untilUsed(pages, { name }) {
   return until(() => `a POST at ${name}, among ${JSON.stringify(served)}`, async () => ({ served } = await pages.ask({})).served[name], 60_000);
 }
 
+/** @type {(pages: Talker) => Promise<void>} Resolves when no POST is in flight that a page sent before it knew of the outage. */
+async function untilInformed(pages) {
+  await until('the new pool in all pages', async () => (await pages.ask({})).informed === PAGES);
+  await until('the end of the earlier POSTs', async () => (await pages.ask({})).outdated === 0);
+}
+
 /** @type {(pages: Talker, host: Host) => Promise<void>} */
 async function assertAvoided(pages, { name }) {
   await pages.ask({});
@@ -76,9 +82,7 @@ describe('pages with slow health routes', SIDE_BY_SIDE, () => {
       const pages = await startSlowSite(cluster);
       await untilUsed(pages, host);
       await takeOut(host);
-      await until('the new pool in all pages', async () => (await pages.ask({})).informed === PAGES);
-      // The stall would delay their responses into the observed time.
-      await until('the end of the earlier POSTs', async () => (await pages.ask({})).outdated === 0);
+      await untilInformed(pages);
 
       cluster.net.isolate(PAGES_HOST);
       await sleep(STALL_MS);
@@ -94,17 +98,13 @@ describe('pages with slow health routes', SIDE_BY_SIDE, () => {
       await untilUsed(pages, host);
       await delayAll(cluster, BEYOND_TIMEOUT_MS);
       await Promise.all(cluster.hosts.map((each) => sees(other, each, 'down')));
-      await until('the new pool in all pages', async () => (await pages.ask({})).informed === PAGES);
+      await until('the overload in the pool of all pages', async () => (await pages.ask({})).seesDown === PAGES);
       await untilUsed(pages, host);
 
       await takeOut(host);
       // The pool's own delay for a changed latency is 30 s.
       await until('the pool to drop the latency', async () => (await other.json('/pool/web', 8080)).gateways[0].latency === null, 15_000);
-      await until('the pages to leave', async () => {
-        await pages.ask({});
-        await sleep(BEYOND_TIMEOUT_MS);
-        return !(await pages.ask({})).served[host.name];
-      });
+      await untilInformed(pages);
       await assertAvoided(pages, host);
     });
   }

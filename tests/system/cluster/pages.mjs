@@ -1,8 +1,9 @@
 // Runs on a host of the test network: pages with the built client, which each send a POST every second.
 //
-//   {"id":1}  -> {"served":{"bff-1":n}, "informed":n, "outdated":n}
+//   {"id":1}  -> {"served":{"bff-1":n}, "seesDown":n, "informed":n, "outdated":n}
 //       served: the POSTs that have succeeded since the last such line, except those that had no choice.
-//       informed: the pages whose pool shows a gateway as down.
+//       seesDown: the pages whose pool shows a gateway as down.
+//       informed: the pages whose pool shows a gateway as down and without a latency, so that no overload explains it.
 //       outdated: the POSTs in flight that a page sent before it was informed.
 //
 // usage: node pages.mjs PAGES POOL_URL…
@@ -19,7 +20,10 @@ let served = {};
 let outdated = 0;
 
 /** @type {(page: typeof pages[number]) => boolean} */
-const isInformed = ({ gateways }) => gateways.some(({ state }) => state === 'down');
+const seesDown = ({ gateways }) => gateways.some(({ state }) => state === 'down');
+
+/** @type {(page: typeof pages[number]) => boolean} */
+const isInformed = ({ pool }) => !!pool?.gateways.some(({ state, latency }) => state === 'down' && latency === null);
 
 /**
  * When a link returns, a gateway that is down may be the first to respond. Until one in rotation does, the page rightly uses it.
@@ -51,8 +55,8 @@ for (const [k, page] of pages.entries()) {
 }
 
 for await (const line of createInterface({ input: process.stdin })) {
-  const informed = pages.filter(isInformed).length;
-  console.log(JSON.stringify({ k: 'reply', id: JSON.parse(line).id, served, informed, outdated }));
+  const counts = { seesDown: pages.filter(seesDown).length, informed: pages.filter(isInformed).length, outdated };
+  console.log(JSON.stringify({ k: 'reply', id: JSON.parse(line).id, served, ...counts }));
   served = {};
 }
 process.exit(0);
