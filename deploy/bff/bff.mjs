@@ -148,7 +148,11 @@ function createBff(name, cors, root) {
     if (ms) setTimeout(serve, ms, request, path, response);
     else serve(request, path, response);
   });
-  server.on('upgrade', (request, socket) => greet(request, socket, JSON.stringify({ node: name })));
+  server.on('upgrade', (request, socket) => {
+    socket.on('error', () => socket.destroy());
+    // The client takes a prompt reply to a handshake as proof that the BFF is not slow.
+    setTimeout(greet, fault.slow_ms, request, socket, JSON.stringify({ node: name }));
+  });
   return server;
 }
 
@@ -157,7 +161,7 @@ function greet({ headers, url }, socket, text) {
   if (url !== '/live') return socket.end('HTTP/1.1 404 Not Found\r\n\r\n');
   const key = `${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`;
   const accept = createHash('sha1').update(key).digest('base64');
-  socket.on('error', () => socket.destroy()).on('data', () => undefined);
+  socket.on('data', () => undefined);
   socket.write('HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n'
     + `Sec-WebSocket-Accept: ${accept}\r\n\r\n`);
   socket.write(Buffer.from([0x81, text.length, ...Buffer.from(text)]));

@@ -4,6 +4,7 @@ import { hold, inTime, measure, served } from '../lib/measure.mjs';
 
 /** A request may be under way to it when it fails. */
 const UNDER_WAY_MS = 300;
+const BROWSER_CONNECTIONS = 6;
 
 /** Harms the gateway that the page uses. It served before, and nothing once the fault had been noticed. */
 const fault = (act) => async ({ name, world, context }) => {
@@ -26,6 +27,13 @@ export const gateways = {
   'one BFF stopped (SIGSTOP)': fault((node) => void node.bff.kill('SIGSTOP')),
   'one BFF answers 503': fault((node) => node.fault({ status: 503 }).then(() => '')),
   'one BFF slowed to 3 s': fault((node) => node.fault({ slow_ms: 3000 }).then(() => '')),
+  // Probes then wait for a connection, so the client tests the gateway with a WebSocket.
+  'one BFF slowed to 3 s, with all connections in use': fault(async (node, tab) => {
+    await node.fault({ slow_ms: 3000 });
+    await tab.page.evaluate((count) => {
+      for (let k = 0; k < count; k++) void window.demo.glbp.fetch('/api/whoami', { cache: 'no-store' });
+    }, BROWSER_CONNECTIONS);
+  }),
   // The page hears of it at its next poll.
   drain: fault(async (node, tab) => {
     node.ctl('drain', 'web');
