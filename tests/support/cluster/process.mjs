@@ -68,6 +68,8 @@ export class Talker extends Process {
     this.waiting = new Map();
     this.child.stdin.on('error', () => {});
     readline.createInterface({ input: this.child.stdout }).on('line', (text) => {
+      // What follows the last newline is the start of a line, which the program was writing when it was ended.
+      if (this.child.stdout.readableEnded) return;
       const line = JSON.parse(text);
       const waiting = this.waiting.get(line.id);
       if (line.k !== 'reply' || !waiting) onLine?.(line);
