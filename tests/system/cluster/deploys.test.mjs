@@ -189,15 +189,18 @@ clusterTest('a gateway that drained gets no traffic before it answers again', { 
   assert.deepEqual(wrongs(timeline, names, facts), []);
 });
 
+/** Once the majority is back, the last two agents must start within this time, or their gateways rightly leave the pool. */
+const TIMEOUT_MS = 6000;
+
 clusterTest('four of five agents are dead for longer than timeout_ms: all five gateways serve',
-  { n: 5, period, patch: ({ groups: [group] }) => { group.timers = { timeout_ms: 2000 }; } },
+  { n: 5, period, patch: ({ groups: [group] }) => { group.timers = { timeout_ms: TIMEOUT_MS }; } },
   async (cluster) => {
     const { names, timeline } = cluster;
     const facts = cluster.hosts.map((host) => served(host));
     const [last, ...dead] = cluster.hosts;
     await sleep(500); // the pool is in the state files, out of which agents serve it at first
     for (const host of dead) host.kill('SIGKILL');
-    await sleep(HOLD_MS + 2 * 2000 + 1000);
+    await sleep(HOLD_MS + 2 * TIMEOUT_MS + 1000);
     const back = now();
     for (const host of dead) {
       host.startAgent();
