@@ -75,7 +75,7 @@ export class LiveSite {
 
   /** The loop of step 3. */
   async startAgents() {
-    await runSetup(this.reader, setupLoop);
+    await this.users.duringReload(() => runSetup(this.reader, setupLoop));
     await this.reader.roles();
   }
 

@@ -17,6 +17,8 @@ class Tab {
   messages = [];
   /** The hosts' names that this tab has requested since its last load, for any purpose. */
   contacted = new Set();
+  /** The requests that got no response: the URL, and Chromium's reason. */
+  networkErrors = [];
   #working;
   #isWorking = false;
 
@@ -24,6 +26,7 @@ class Tab {
     Object.assign(this, { user, page, name });
     page.on('console', (message) => ['warning', 'error'].includes(message.type()) && this.messages.push(message.text()));
     page.on('request', (request) => request.url().startsWith('https://bff-') && this.contacted.add(new URL(request.url()).host));
+    page.on('requestfailed', (request) => this.networkErrors.push({ url: request.url(), reason: request.failure().errorText }));
   }
 
   /** Resolves with the status, the data and the URL of the response, or with the error's message. */
@@ -60,7 +63,7 @@ class Tab {
     this.orders.push(id);
     for (const [method, url] of [['get', '/api/me'], ['post', `/api/orders/${id}`]]) {
       const response = await this.send(method, url);
-      if (response.data?.user !== this.user) this.failures.push({ tab: this.name, path: url, ...response });
+      if (response.data?.user !== this.user) this.failures.push({ tab: this.name, path: url, at: new Date().toISOString(), ...response });
     }
   }
 
@@ -122,7 +125,7 @@ class Tab {
 
 export class Users {
   tabs = [];
-  /** The orders that a deploy has failed, and that the BFF may or may not have applied. */
+  /** The orders that a deploy or a reload has failed, and that the BFF may or may not have applied. */
   #interrupted = new Set();
 
   constructor(site, browser) {
@@ -168,6 +171,24 @@ export class Users {
     assert.deepEqual(failures.filter(({ status }) => status === 200), [], "responses with another user's data");
     for (const { path } of failures) this.#interrupted.add(basename(path));
     return failures;
+  }
+
+  /**
+   * Runs a step that reloads nginx. With or without glbpd, Chromium can fail a request that starts just as nginx closes the HTTP/2 connection.
+   * So one such request of each tab is excused, if the BFF has not applied it.
+   */
+  async duringReload(step) {
+    const earlier = this.tabs.map((tab) => ({ tab, failures: tab.failures.length, errors: tab.networkErrors.length }));
+    await step();
+    for (const { tab, failures, errors } of earlier) {
+      await tab.meanwhile(() => {
+        const { path } = tab.failures[failures] ?? {};
+        const { url, reason } = tab.networkErrors[errors] ?? {};
+        if (!path || reason !== 'net::ERR_FAILED' || url !== new URL(path, HTTPS_SITE).href || this.timesApplied(basename(path))) return;
+        tab.failures.splice(failures, 1);
+        this.#interrupted.add(basename(path));
+      });
+    }
   }
 
   /** Lets all tabs rest. No request of theirs may have failed, and each order must have been applied once. Resolves with the number of requests. */
