@@ -12,7 +12,7 @@ import { eventually } from '../../support/wait.mjs';
  * @returns {boolean}
  */
 function hears(host, ip) {
-  const { status, stderr } = spawnSync('sh', ['-euc', `. deploy/install/setup/reader.sh; . deploy/install/setup/verify.sh
+  const { status, stderr } = spawnSync('sh', ['-euc', `for part in lists reader verify; do . deploy/install/setup/$part.sh; done
     work=$(mktemp -d); trap 'rm -r "$work"' EXIT
     glbpctl() { "$PROGRAM" "$@"; }
     hears ${ip}`], { encoding: 'utf8', env: { ...process.env, PROGRAM: GLBPCTL, GLBPD_CONTROL: host.config.control } });
