@@ -58,7 +58,12 @@ const startsQuietly = (hosts) => ({
     first.start(...first.services);
     await logged(first, /took 10.0.0.108/);
     await sleep(2000);
-    for (const host of others) host.start(...host.services);
+    // Each new host moves addresses, and the bursts of two moves within a second add up (rule V4).
+    for (const host of others) {
+      host.start(...host.services);
+      await logged(host, /took 10.0.0.10\d: its home gateway is in rotation/);
+      await sleep(2000);
+    }
     if (others.length > 0) await site.settled();
     await sleep(1000);
     const packets = await peak();
