@@ -49,3 +49,16 @@ consumerTest("with dns.cname, unbound returns the address of the URL's host name
   assert.deepEqual(await dig('bff-2.web.glbp'), ['192.0.2.2', 'bff-2.shop.test.']);
   assert.deepEqual(await dig('_https._tcp.web.glbp', 'SRV'), [1, 2, 3].map((i) => `0 25600 443 bff-${i}.shop.test.`));
 });
+
+// unbound needs that long when it tries a lost agent twice. It chooses at random, so here all agents are silent.
+consumerTest('unbound passes on a response that took more than 2 s', { patch(config) {
+  config.dns = { listen: '0.0.0.0:5300' };
+} }, async (_cluster, tools) => {
+  const dig = await startUnbound(tools);
+  const blocked = await tools.output(['nft', '--echo', `table ip silence {
+    set ports { type inet_service; flags timeout; elements = { 5300 timeout 2500ms }; }
+    chain input { type filter hook input priority 0; udp sport @ports drop; }
+  }`]);
+  assert.match(blocked, /drop/);
+  assert.deepEqual(await dig('+tries=1', 'glbp', 'NS'), ['ns.glbp.']);
+});
