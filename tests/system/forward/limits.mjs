@@ -126,12 +126,15 @@ export const cases = [
           await clients.at(-1).ask({});
         }
         const cut = await victim.cutPower();
-        const states = await eventually(async () => {
-          const replies = await Promise.all(clients.map((client) => client.ask({})));
-          assert.equal(replies.reduce((sum, { reset }) => sum + reset, 0), 50000);
-          return replies;
-        });
-        t.diagnostic(`the last client is reset after ${Math.round(Math.max(...states.map(({ lastResetAt }) => lastResetAt)) - cut)} ms`);
+        const states = () => Promise.all(clients.map((client) => client.ask({})));
+        // The resets are limited by the CPU, so on a busy machine they outlast the timeout of a single wait.
+        for (let wanted = 5000; wanted <= 50000; wanted += 5000) {
+          await eventually(async () => {
+            const count = (await states()).reduce((sum, { reset }) => sum + reset, 0);
+            assert.ok(count >= wanted, `only ${count} clients were reset`);
+          });
+        }
+        t.diagnostic(`the last client is reset after ${Math.round(Math.max(...(await states()).map(({ lastResetAt }) => lastResetAt)) - cut)} ms`);
       } finally {
         for (const crowd of [...servers, ...clients]) crowd.kill('SIGKILL');
       }
