@@ -27,6 +27,8 @@ struct glbp_program {
      */
     char *output;
     size_t output_len;
+
+    bool exited; /* not guarded: whether the last run ended with an exit code of its own */
 };
 
 /*

@@ -43,17 +43,18 @@ static struct glbp_relay rules_of_group(const struct glbp_renewal *renewal,
                                .expires_s = glbp_clock_now().wall_ms / 1000 + LEASE_S};
 }
 
-static bool run_nft(struct glbp_renewal *renewal, const struct glbp_relay *relays, bool dry_run)
+static enum glbp_nft_result run_nft(struct glbp_renewal *renewal, const struct glbp_relay *relays,
+                                    bool dry_run)
 {
     char why[GLBP_NFT_ERROR_SIZE];
-    if (glbp_nft_write(relays, renewal->groups_n, dry_run, why))
-        return true;
-    (void)snprintf(renewal->error, sizeof(renewal->error), "cannot write the nftables rules: %s",
-                   why);
-    return false;
+    enum glbp_nft_result result = glbp_nft_write(relays, renewal->groups_n, dry_run, why);
+    if (result != GLBP_NFT_OK)
+        (void)snprintf(renewal->error, sizeof(renewal->error),
+                       "cannot write the nftables rules: %s", why);
+    return result;
 }
 
-static bool supports(struct glbp_renewal *renewal, unsigned features)
+static enum glbp_nft_result try_features(struct glbp_renewal *renewal, unsigned features)
 {
     const struct glbp_ring ring = {.size = 2, .next = renewal->host->link.own};
     const struct glbp_steering steering = {.n = 1, .targets = {{.addr = ring.next, .weight = 1}}};
@@ -70,16 +71,21 @@ static bool supports(struct glbp_renewal *renewal, unsigned features)
 bool glbp_renewal_check(struct glbp_renewal *renewal)
 {
     renewal->features = GLBP_RULESET_ALL;
-    if (supports(renewal, GLBP_RULESET_ALL))
+    if (try_features(renewal, GLBP_RULESET_ALL) == GLBP_NFT_OK)
         return true;
-    if (!supports(renewal, 0)) {
+    if (try_features(renewal, 0) != GLBP_NFT_OK) {
         glbp_log(LOG_ERR, "FORWARD", "%s", renewal->error);
         glbp_preflight_explain_container();
         return false;
     }
     for (size_t i = 0; i < countof(optional_features); i++) {
-        if (supports(renewal, optional_features[i].feature))
+        enum glbp_nft_result result = try_features(renewal, optional_features[i].feature);
+        if (result == GLBP_NFT_OK)
             continue;
+        if (result == GLBP_NFT_UNFINISHED) { /* a guess would hold until the next start */
+            glbp_log(LOG_ERR, "FORWARD", "%s", renewal->error);
+            return false;
+        }
         renewal->features &= ~(unsigned)optional_features[i].feature;
         glbp_log(LOG_WARNING, "FORWARD", "nftables on this host lacks %s, so %s",
                  optional_features[i].name, optional_features[i].consequence);
@@ -156,7 +162,7 @@ static bool write_rules(struct glbp_renewal *renewal, uint64_t now_ms)
         group->written_detours = group->path.detours;
     }
 
-    return run_nft(renewal, relays, false);
+    return run_nft(renewal, relays, false) == GLBP_NFT_OK;
 }
 
 /* If nft succeeded, records the rings that it installed. If it failed, extends the installed rules

@@ -300,6 +300,23 @@ export const cases = [
     },
   },
   {
+    name: 'the forwarder does not start without a part of nftables because nft was slow or was killed',
+    hosts: 1,
+    services: [],
+    async run({ dir, hosts: [host] }) {
+      for (const [fault, message] of [['exec sleep 60', /killed: timed out/], ['kill -KILL $$', /terminated by signal 9/]]) {
+        writeFileSync(join(dir, 'nft'), `#!/bin/sh
+          case "$*" in *'ct timeout'*) ${fault} ;; esac
+          PATH='${process.env.PATH}' exec nft "$@"
+        `, { mode: 0o755 });
+        const { code, output } = await host.attempt('env', `PATH=${dir}:${process.env.PATH}`, GLBPCTL, 'forward', host.file);
+        assert.doesNotMatch(output, /lacks/);
+        assert.match(output, message);
+        assert.equal(code, 1);
+      }
+    },
+  },
+  {
     name: 'a holder of eight addresses spaces its ARP packets',
     hosts: 1,
     addresses: ipv4(8),
