@@ -254,7 +254,7 @@ static int supervise(struct glbp_program *program, pid_t pid, int out, int whole
         return -ECHILD;
     }
     describe_result(text, status, killed, &output);
-    program->exited = killed == NULL && WIFEXITED(status);
+    program->finished = killed == NULL && !(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
     return status == 0 && killed == NULL ? 0 : 1;
 }
 
@@ -276,7 +276,7 @@ int glbp_program_run(struct glbp_program *program, char *const *argv, uint32_t l
     close_if_open(out[1]);
     close_if_open(whole[1]);
     program->output_len = 0;
-    program->exited = false;
+    program->finished = false;
     int result =
         error == 0 ? supervise(program, pid, out[0], whole[0], limit_ms, ret_text) : -error;
     close_if_open(out[0]);

@@ -28,7 +28,7 @@ struct glbp_program {
     char *output;
     size_t output_len;
 
-    bool exited; /* not guarded: whether the last run ended with an exit code of its own */
+    bool finished; /* not guarded: the last run exited or crashed, instead of getting SIGKILL */
 };
 
 /*

@@ -43,7 +43,7 @@ static enum glbp_nft_result run_nft(char *const *scripts, size_t n, bool dry_run
     if (glbp_program_run(&program, argv, NFT_TIMEOUT_MS, true, outcome) == 0)
         return GLBP_NFT_OK;
     memcpy(ret_error, outcome, sizeof(outcome));
-    return program.exited ? GLBP_NFT_REFUSED : GLBP_NFT_UNFINISHED;
+    return program.finished ? GLBP_NFT_REFUSED : GLBP_NFT_UNFINISHED;
 }
 
 enum glbp_nft_result glbp_nft_write(const struct glbp_relay *relays, size_t n, bool dry_run,

@@ -10,7 +10,7 @@
 
 enum glbp_nft_result {
     GLBP_NFT_OK,
-    GLBP_NFT_REFUSED,    /* nft has exited with an error */
+    GLBP_NFT_REFUSED,    /* nft has exited with an error, or crashed */
     GLBP_NFT_UNFINISHED, /* it did not start, timed out or was killed */
 };
 

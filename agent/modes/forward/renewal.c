@@ -73,13 +73,15 @@ bool glbp_renewal_check(struct glbp_renewal *renewal)
     renewal->features = GLBP_RULESET_ALL;
     if (try_features(renewal, GLBP_RULESET_ALL) == GLBP_NFT_OK)
         return true;
-    if (try_features(renewal, 0) != GLBP_NFT_OK) {
+    enum glbp_nft_result result = try_features(renewal, 0);
+    if (result != GLBP_NFT_OK) {
         glbp_log(LOG_ERR, "FORWARD", "%s", renewal->error);
-        glbp_preflight_explain_container();
+        if (result == GLBP_NFT_REFUSED)
+            glbp_preflight_explain_container();
         return false;
     }
     for (size_t i = 0; i < countof(optional_features); i++) {
-        enum glbp_nft_result result = try_features(renewal, optional_features[i].feature);
+        result = try_features(renewal, optional_features[i].feature);
         if (result == GLBP_NFT_OK)
             continue;
         if (result == GLBP_NFT_UNFINISHED) { /* a guess would hold until the next start */

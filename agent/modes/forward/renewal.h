@@ -22,7 +22,7 @@ struct glbp_renewal {
 };
 
 /* Finds out which rules the kernel accepts, without changing anything. Logs what is missing, and
- * returns false if the forwarder cannot work without it, or if nft gives no answer. */
+ * returns false if the forwarder cannot work without it, or if that cannot be found out. */
 bool glbp_renewal_check(struct glbp_renewal *renewal);
 
 /* True if the rules are missing or have the wrong ring. No announcement may precede that repair. */

@@ -286,7 +286,7 @@ export const cases = [
     services: [],
     async run(site) {
       writeFileSync(join(site.dir, 'nft'), `#!/bin/sh
-        case "$*" in *'ct timeout'* | *'table arp'* | *fib*) exit 1 ;; esac
+        case "$*" in *'ct timeout'* | *fib*) exit 1 ;; *'table arp'*) kill -SEGV $$ ;; esac
         PATH='${process.env.PATH}' exec nft "$@"
       `, { mode: 0o755 });
       for (const host of site.hosts) {
