@@ -55,10 +55,11 @@ consumerTest('unbound passes on a response that took more than 2 s', { patch(con
   config.dns = { listen: '0.0.0.0:5300' };
 } }, async (_cluster, tools) => {
   const dig = await startUnbound(tools);
-  const blocked = await tools.output(['nft', '--echo', `table ip silence {
+  const started = performance.now();
+  await tools.output(['nft', `table ip silence {
     set ports { type inet_service; flags timeout; elements = { 5300 timeout 2500ms }; }
     chain input { type filter hook input priority 0; udp sport @ports drop; }
   }`]);
-  assert.match(blocked, /drop/);
   assert.deepEqual(await dig('+tries=1', 'glbp', 'NS'), ['ns.glbp.']);
+  assert.ok(performance.now() - started > 2000, 'the agents were not silent');
 });
