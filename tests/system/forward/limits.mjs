@@ -46,7 +46,7 @@ async function countArp(site) {
 }
 
 const startsQuietly = (hosts) => ({
-  name: `eight addresses start with fewer than 15 ARP packets a second: ${hosts} host${hosts > 1 ? 's' : ''}`,
+  name: `eight addresses start with fewer than 15 ARP packets a second: ${hosts} ${hosts > 1 ? 'hosts in turn' : 'host'}`,
   hosts,
   addresses: ipv4(8),
   services: [],
