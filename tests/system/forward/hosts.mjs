@@ -300,7 +300,7 @@ export const cases = [
     },
   },
   {
-    name: 'the forwarder does not start without a part of nftables because nft was slow or was killed',
+    name: 'the forwarder exits if nft times out or is killed while it tests an optional part of nftables',
     hosts: 1,
     services: [],
     async run({ dir, hosts: [host] }) {
