@@ -31,6 +31,13 @@ const sameOrigin = (site) => ({
 });
 const onCdn = (site) => ({ gateways: [site.api], agents: site.hosts.map((host) => `${host}/pool/web`), sharedSessions: true });
 
+/**
+ * Opens the browser's connections, with cookies and without. On a busy machine, a handshake can outlast a probe.
+ * The client then rightly warns, copies reads, or avoids that host.
+ */
+const connect = (origins) => tab.evaluate((urls) => Promise.all(urls.flatMap((url) =>
+  ['include', 'omit'].map((credentials) => fetch(`${url}/health`, { credentials }).then((response) => response.text())))), origins);
+
 /** Loads the app with the client `on`, `off` or `absent`. */
 async function open(site, state, options, settings = {}) {
   await tab.evaluate((value) => localStorage.setItem('glbp', value), state);
@@ -49,6 +56,7 @@ const untilReadsReachHosts = (site) => until('reads go to a host', async () => {
 async function compare(site, { home, options, settings }, useApp, ...args) {
   const seen = {};
   for (const state of ['absent', 'off', 'on']) {
+    if (state === 'on') await connect([home, ...site.hosts]);
     await open(site, state, options, settings);
     if (state === 'on') await untilReadsReachHosts(site);
     const results = await tab.evaluate(useApp, ...args);

@@ -50,7 +50,7 @@ export class AdoptingSite {
   /** @param {{ isOnCdn?: boolean, head?: string }} options `head` is further HTML for the page. */
   async start({ isOnCdn = false, head = '' }) {
     for (const origin of [this.url, this.api, ...this.hosts]) {
-      const server = createServer({ key, cert }, (request, response) => {
+      const server = createServer({ key, cert, keepAliveTimeout: 0 }, (request, response) => {
         if (SCRIPTS[request.url]) return response.writeHead(200, { 'Content-Type': 'text/javascript' }).end(SCRIPTS[request.url]);
         const isPage = request.headers.accept?.startsWith('text/html') || request.url === '/favicon.ico' || (isOnCdn && origin === this.url);
         if (isPage) return response.writeHead(200, { 'Content-Type': 'text/html' }).end(`<!doctype html>${head}<script src="/app.js"></script>`);
