@@ -26,6 +26,7 @@ async function runFault(shop, fault) {
   if (fault.crowd) await shop.startCrowd();
   await fault.awaitOrders?.();
   if (fault.maxWaiting) await shop.page('setMaxWaiting', fault.maxWaiting);
+  if (fault.isPaced) await shop.page('setPaced');
   await shop.page('startOrders', `/api/orders?wait=${fault.orderMs ?? 0}`);
   await sleep(MARGIN_MS);
   await (fault.awaitStart?.(shop) ?? sleep(1000 * Math.random())); // at any phase of the checks and hellos

@@ -11,6 +11,8 @@ import { assertHandedOver, conditionOf, measure, pageMoves, servedBy } from './l
 
 /** Outlasts the grace period after which a 503 would reset the connections. */
 const FAULT_MS = 12_000;
+/** Long enough for several POSTs to become due. */
+const STALL_MS = 1000;
 
 const gatewaysInRotation = async (host) => (await host.status()).groups[0].gateways.filter(({ weight }) => weight > 0).length;
 
@@ -26,6 +28,24 @@ const nginxHang = {
       process.kill(-host.processes.nginx.pid, 'SIGCONT');
     }
     await until('the warning ends', async () => !await conditionOf(host, 'handover_failing'));
+  },
+};
+
+/** Chromium's network process gets no CPU time while a drain reloads nginx, as can happen on a busy machine. */
+const drainWhileBrowserStalls = {
+  orderMs: 6000, // keeps the old connection open
+  async inject(shop) {
+    const { host } = shop;
+    const earlierReloads = host.reloads();
+    await shop.page('signalNetwork', 'SIGSTOP');
+    try {
+      await host.ctl('drain', 'all');
+      await until('nginx reloads', () => host.reloads() > earlierReloads);
+      await sleep(STALL_MS);
+    } finally {
+      await shop.page('signalNetwork', 'SIGCONT');
+    }
+    await pageMoves(shop);
   },
 };
 
@@ -118,5 +138,9 @@ describe('the handover and a second fault', SIDE_BY_SIDE, () => {
 
   test('if nginx hangs until the browser queues requests, none is doubled, and those that fail are not applied', async () => {
     assertHandedOver(await measure(SETUPS.address, { ...nginxHang, maxWaiting: undefined }), { reloads: Infinity });
+  });
+
+  test('if the browser stalls during the reload, none is doubled, and the page moves', async () => {
+    assertHandedOver(await measure(SETUPS.address, drainWhileBrowserStalls));
   });
 });

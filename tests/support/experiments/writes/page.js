@@ -6,6 +6,8 @@ const requests = [];
 let send = (path, init) => fetch(path, init);
 let timer;
 let maxWaiting = Infinity;
+let isPaced = false;
+let isAwaitingNetwork = false;
 
 /** Replaces fetch, for a page that builds on this one. */
 export function sendWith(replacement) {
@@ -27,6 +29,18 @@ async function post(path) {
   return request;
 }
 
+/**
+ * Runs `order` when Chromium's network process has responded, which it must do to list the cookies.
+ * @param {() => void} order is dropped if an earlier one still waits.
+ */
+async function pace(order) {
+  if (isAwaitingNetwork) return;
+  isAwaitingNetwork = true;
+  await window.cookieStore.getAll();
+  isAwaitingNetwork = false;
+  if (timer) order();
+}
+
 window.app = {
   post,
   requests: () => requests,
@@ -41,13 +55,21 @@ window.app = {
   startOrders(pathOrPaths) {
     const paths = [pathOrPaths].flat();
     requests.length = 0;
-    timer = setInterval(() => {
+    const order = () => {
       if (requests.filter(({ ms }) => ms === undefined).length < maxWaiting) post(paths[requests.length % paths.length]);
-    }, 1000 / POSTS_PER_SECOND);
+    };
+    timer = setInterval(isPaced ? () => pace(order) : order, 1000 / POSTS_PER_SECOND);
   },
   /** @param {number} limit */
   setMaxWaiting(limit) {
     maxWaiting = limit;
   },
-  stopOrders: () => clearInterval(timer),
+  /** After this call, startOrders() sends nothing while Chromium's network process is stalled. */
+  setPaced() {
+    isPaced = true;
+  },
+  stopOrders() {
+    clearInterval(timer);
+    timer = undefined;
+  },
 };

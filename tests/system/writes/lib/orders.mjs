@@ -17,9 +17,13 @@ const MAX_CONCURRENT_STREAMS = 128;
 /** So many requests at the end of an experiment show whether the site has recovered. */
 export const LAST_REQUESTS = 10;
 
-/** Runs the fault. However slow the page is, it sends its last requests only after inject() has ended. */
+/**
+ * Runs the fault. However slow the page is, it sends its last requests only after inject() has ended. The page is paced,
+ * because a reload can fail all the requests that have piled up while Chromium's network process had no CPU time.
+ */
 export const measure = (setup, fault, group) => measureWrites({ ...setup, group }, {
   maxWaiting: MAX_CONCURRENT_STREAMS,
+  isPaced: true,
   ...fault,
   async inject(shop) {
     const observed = await fault.inject(shop);
