@@ -7,12 +7,13 @@ import { sleep } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { databaseHang, SETUPS } from '../../support/experiments/writes.mjs';
 import { eventually, until } from '../../support/wait.mjs';
-import { assertHandedOver, conditionOf, measure, pageMoves, servedBy } from './lib/orders.mjs';
+import { assertHandedOver, conditionOf, measure, pageMoves, pageSends, servedBy } from './lib/orders.mjs';
 
 /** Outlasts the grace period after which a 503 would reset the connections. */
 const FAULT_MS = 12_000;
 /** Long enough for several POSTs to become due. */
 const STALL_MS = 1000;
+const PILED_UP_REQUESTS = 5;
 
 const gatewaysInRotation = async (host) => (await host.status()).groups[0].gateways.filter(({ weight }) => weight > 0).length;
 
@@ -31,8 +32,8 @@ const nginxHang = {
   },
 };
 
-/** Chromium's network process gets no CPU time while a drain reloads nginx, as can happen on a busy machine. */
-const drainWhileBrowserStalls = {
+/** A drain reloads nginx while Chromium's network process gets no CPU time, as on a busy machine. The stall lasts until `wait` resolves. */
+const drainInStall = (wait) => ({
   orderMs: 6000, // keeps the old connection open
   async inject(shop) {
     const { host } = shop;
@@ -41,13 +42,13 @@ const drainWhileBrowserStalls = {
     try {
       await host.ctl('drain', 'all');
       await until('nginx reloads', () => host.reloads() > earlierReloads);
-      await sleep(STALL_MS);
+      await wait(shop);
     } finally {
       await shop.page('signalNetwork', 'SIGCONT');
     }
     await pageMoves(shop);
   },
-};
+});
 
 describe('the handover and a second fault', SIDE_BY_SIDE, () => {
   test("if nginx's configuration is invalid, a reset moves the page, and the agent warns until nginx has reloaded", async () => {
@@ -140,7 +141,12 @@ describe('the handover and a second fault', SIDE_BY_SIDE, () => {
     assertHandedOver(await measure(SETUPS.address, { ...nginxHang, maxWaiting: undefined }), { reloads: Infinity });
   });
 
-  test('if the browser stalls during the reload, none is doubled, and the page moves', async () => {
-    assertHandedOver(await measure(SETUPS.address, drainWhileBrowserStalls));
+  test('if the browser stalls during the reload, a page that waits for it is handed over', async () => {
+    assertHandedOver(await measure(SETUPS.address, drainInStall(() => sleep(STALL_MS))));
+  });
+
+  test('if the browser stalls until requests pile up, none is doubled, and those that fail are not applied', async () => {
+    const fault = drainInStall((shop) => pageSends(shop, PILED_UP_REQUESTS));
+    assertHandedOver(await measure(SETUPS.address, { ...fault, isPaced: false }), { reloads: Infinity });
   });
 });

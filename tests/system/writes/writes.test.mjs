@@ -8,11 +8,14 @@ import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { blockingExport, crash, databaseHang, deploy, hang, restart, SETUPS } from '../../support/experiments/writes.mjs';
 import { until } from '../../support/wait.mjs';
 import {
-  assertEachAppliedOnce, assertHandedOver, assertSomeDoubled, conditionOf, measure, pageMoves, WITHOUT_HANDOVER,
+  assertEachAppliedOnce, assertHandedOver, assertSomeDoubled, conditionOf, measure, pageMoves, pageSends, WITHOUT_HANDOVER,
 } from './lib/orders.mjs';
 
 /** Outlasts the 10 s after which the client gives up on a dead host, and the 12 s after which a 503 or `hang_grace_ms: 0` resets. */
 const HANG_MS = 20_000;
+
+/** So many requests at the end of an experiment show where the page has settled. */
+const RECENT_REQUESTS = 50;
 
 /** Like a hang of 90 s with the defaults: nginx's timeout is shorter than hang_grace_ms, and the hang is longer than both. */
 const SHORT_TIMERS = { setup: { location: 'proxy_read_timeout 4s;' }, group: { hang_grace_ms: 10_000 } };
@@ -57,7 +60,7 @@ const crashBetweenOrders = {
 const crashWithSlowOrders = {
   orderMs: 500,
   async inject(shop) {
-    await crash.inject(shop);
+    await Promise.all([crash.inject(shop), pageSends(shop, RECENT_REQUESTS)]);
     const [{ gateways }] = (await shop.host.status()).groups;
     return { crashed: gateways.find(({ node }) => node === shop.host.name) };
   },
@@ -121,8 +124,8 @@ describe('POSTs without a key', SIDE_BY_SIDE, () => {
   });
 
   test('control: without the handover, the page stays with those 503s', async () => {
-    const { requests } = await measure(WITHOUT_HANDOVER, hangThen503(() => sleep(10_000)));
-    assert.deepEqual(new Set(requests.slice(-50).map(({ error }) => error)), new Set(['503']));
+    const { requests } = await measure(WITHOUT_HANDOVER, hangThen503((shop) => Promise.all([sleep(10_000), pageSends(shop, RECENT_REQUESTS)])));
+    assert.deepEqual(new Set(requests.slice(-RECENT_REQUESTS).map(({ error }) => error)), new Set(['503']));
   });
 
   test('a crash doubles none, the page moves, and the log and doctor name the 502', async () => {
@@ -149,7 +152,7 @@ describe('POSTs without a key', SIDE_BY_SIDE, () => {
     const result = await measure(SETUPS.backups, crashWithSlowOrders);
     assertHandedOver(result, { statuses: ['502'] });
     assert.equal(result.crashed.state, 'down');
-    assertEachAppliedOnce(result.requests.slice(-50));
+    assertEachAppliedOnce(result.requests.slice(-RECENT_REQUESTS));
   });
 
   test('with the client, an export that makes the BFF hang gets its response', async () => {

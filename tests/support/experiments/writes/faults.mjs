@@ -4,6 +4,8 @@
 //   awaitOrders()      resolves when the page is to begin ordering; by default, that is at once
 //   awaitStart(shop)   resolves when the fault is to begin; by default, that is at a random time
 //   orderMs            a BFF works on each order for that long before it applies it
+//   maxWaiting         the page sends nothing while that many requests have no response
+//   isPaced            the page sends nothing while Chromium's network process is stalled
 //   outOfStep          the hosts' checks are spread evenly over their interval
 //   crowd              60 keep-alive clients ask once a second, and start with equal shares of the hosts
 import { sleep } from '../../cluster/sh.mjs';

@@ -17,6 +17,13 @@ const MAX_CONCURRENT_STREAMS = 128;
 /** So many requests at the end of an experiment show whether the site has recovered. */
 export const LAST_REQUESTS = 10;
 
+/** Waits until the page has sent `count` more requests. */
+export async function pageSends(shop, count) {
+  const countSent = async () => (await shop.page('requests')).length;
+  const wanted = await countSent() + count;
+  await until('the page goes on ordering', async () => await countSent() >= wanted || sleep(300));
+}
+
 /**
  * Runs the fault. However slow the page is, it sends its last requests only after inject() has ended. The page is paced,
  * because a reload can fail all the requests that have piled up while Chromium's network process had no CPU time.
@@ -27,9 +34,7 @@ export const measure = (setup, fault, group) => measureWrites({ ...setup, group 
   ...fault,
   async inject(shop) {
     const observed = await fault.inject(shop);
-    const countSent = async () => (await shop.page('requests')).length;
-    const wanted = await countSent() + LAST_REQUESTS;
-    await until('the page goes on ordering', async () => await countSent() >= wanted || sleep(300));
+    await pageSends(shop, LAST_REQUESTS);
     return observed;
   },
 });
