@@ -12,7 +12,7 @@ import { LiveSite } from './live-site.mjs';
 import { replace } from './page.mjs';
 import { CURRENT, installLastRelease, installLastSetup, replaceAgent } from './programs.mjs';
 import { deployBff, deployBffTo, reconfigure } from './start-hosts.mjs';
-import { onlyOn, readHttps } from './start-https.mjs';
+import { HTTPS_SITE, onlyOn, readHttps } from './start-https.mjs';
 import { readerTest } from './start-reader.mjs';
 
 const ADDRESS = '10.0.0.101';
@@ -46,6 +46,14 @@ async function editAsOwner(site) {
   for (const { root } of hostsNamed(site, OLD_HOSTS)) {
     const file = await root.run(`cat ${CONFIG}`);
     await root.save(replace(replace(file, '"transport"', `${COMMENT}\n  "transport"`), '"name": "web",', `"name": "web", ${SETTING}`), CONFIG);
+    await root.run(`chgrp glbpd ${CONFIG}; chmod 640 ${CONFIG}; glbpctl reload`);
+  }
+}
+
+/** Lets a page at any origin read the pool, as a file that was written by hand may do. */
+async function removeCors(site) {
+  for (const { root } of hostsNamed(site, OLD_HOSTS)) {
+    await root.save(replace(await root.run(`cat ${CONFIG}`), `,\n    "cors": [ "${HTTPS_SITE}" ]`, ''), CONFIG);
     await root.run(`chgrp glbpd ${CONFIG}; chmod 640 ${CONFIG}; glbpctl reload`);
   }
 }
@@ -176,6 +184,7 @@ describe('a live site', SIDE_BY_SIDE, () => {
     await installLastSetup(site);
     await live.prepareHosts();
     await live.startAgents();
+    await removeCors(site);
     await editAsOwner(site);
     const crowd = await startUsers(t, users);
     await turnClientOn(live, crowd);
