@@ -24,14 +24,14 @@ is_preparation() {
 # run_job JOB: a job whose preparation failed does not run. The report of that preparation stands for it.
 run_job() {
     local started=$SECONDS status
-    if [ -e "$logs/${job_suites[$1]}/unprepared" ]; then
+    if [ -e "$logs/${job_suites[$1]}/prepare.unprepared" ]; then
         report_omitted_job "$1"
         return
     fi
     (load_suite "${job_suites[$1]}"; with_timeout "$timeout_s" call_suite "$1") >"${job_files[$1]}.log" 2>&1 </dev/null
     status=$?
     if is_preparation "$1" && ((status != 0)); then
-        touch "$logs/${job_suites[$1]}/unprepared"
+        touch "${job_files[$1]}.unprepared"
     fi
     report_job "$1" $status $((SECONDS - started))
 }
@@ -44,7 +44,7 @@ jobs_in() {
         [[ ! $seconds =~ ^[0-9]+$ ]] || expected[$name]=$seconds
     done <tests/suites/seconds.txt
     for job in "${!job_queues[@]}"; do
-        [ "${job_queues[job]}" != "$1" ] || echo "${expected[${job_names[job]}]:-0} $job"
+        [[ ${job_queues[job]} != "$1" || -e ${job_files[job]}.counts ]] || echo "${expected[${job_names[job]}]:-0} $job"
     done | sort --stable --key 1,1nr | cut -d ' ' -f 2
 }
 

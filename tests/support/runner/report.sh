@@ -94,19 +94,26 @@ report_suite() {
     printf '%-15s %5d passed %3d failed %3d skipped %2d retried %5d s\n' "$1" "${counts[@]}"
 }
 
-# finish_job JOB PASSED FAILED SKIPPED RETRIED SECONDS: jobs take turns, so that their output does not mix.
-finish_job() (
+# print_result JOB: the failures of a job that has ended, and its suite's line if it was the last one.
+print_result() {
     local file=${job_files[$1]}
-    exec 9<"$logs" && flock 9
-    if (($3 > 0)); then
-        repeat_commands "$1" >"$file.repeat"
+    if [ -e "$file.repeat" ]; then
         echo "---- ${job_names[$1]} failed; its log is $file.log"
         awk -f tests/support/runner/excerpt.awk "$file.log"
         cat "$file.repeat"
         echo "----"
     fi
-    echo "${*:2}" >"$file.counts"
     report_suite "${job_suites[$1]}"
+}
+
+# finish_job JOB PASSED FAILED SKIPPED RETRIED SECONDS: jobs take turns, so that their output does not mix.
+finish_job() (
+    local file=${job_files[$1]}
+    exec 9<"$logs" && flock 9
+    (($3 == 0)) || repeat_commands "$1" >"$file.repeat"
+    echo "${*:2}" >"$file.counts"
+    keep_result "$1" "$3"
+    print_result "$1"
 )
 
 # report_job JOB STATUS SECONDS

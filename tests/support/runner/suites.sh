@@ -73,6 +73,6 @@ build_requirements() {
         release) build release glbpd glbpctl ;;
         *) build "${words[@]}" ;;
         esac || return 1
-        [ "$entry" = client ] || find "build/${words[0]}" -name '*.gcda' -delete
+        [ "$entry" = client ] || needs_earlier_counters || find "build/${words[0]}" -name '*.gcda' -delete
     done
 }
