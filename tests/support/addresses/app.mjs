@@ -4,9 +4,10 @@
 //
 //   app.mjs NUMBER DIR
 import { existsSync, openSync, readFileSync, writeSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { createSecureServer } from 'node:http2';
 import { Server } from 'node:net';
+
+const { createServer } = process.getBuiltinModule('node:http'); // an import would double the time of each start
 
 const WORK_MS = 20;
 const GRACE_MS = 2000;

@@ -2,8 +2,9 @@
 // served before TCP would repeat its SYN. It runs in the client's namespace.
 //
 //   arrivals.mjs URL SECONDS
-import { get } from 'node:http';
 import { now, sleep } from '../cluster/sh.mjs';
+
+const { get } = process.getBuiltinModule('node:http'); // an import would double the time of each start
 
 const TIMEOUT_MS = 900;
 const [url, seconds] = process.argv.slice(2);

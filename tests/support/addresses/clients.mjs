@@ -5,12 +5,13 @@
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
-import { Agent, request } from 'node:http';
 import readline from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { now, sleep } from '../cluster/sh.mjs';
 import { launchChromium } from './chromium.mjs';
+
+const { Agent, request } = process.getBuiltinModule('node:http'); // an import would double the time of each start
 
 const TIMEOUT_MS = 10000;
 const [kinds, port, ...addresses] = process.argv.slice(2);

@@ -14,9 +14,10 @@
 // holds "hangs", and otherwise get 503 too.
 import { randomUUID } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { sleep } from '../cluster/sh.mjs';
+
+const { createServer } = process.getBuiltinModule('node:http'); // an import would double the time of each start
 
 const [node, address, port, journal, page] = process.argv.slice(2);
 const cookie = `session=${randomUUID()}`;

@@ -8,9 +8,10 @@
 //   {"id":1,"count":true}  -> {"calls":n,"retried":n,"unserved":n,"polls":n,"unanswered":n}
 //
 // usage: node client.mjs K PAUSE_MS HOLD_MS AGENT_ADDRESS…
-import http from 'node:http';
 import readline from 'node:readline';
 import { now, sleep } from './sh.mjs';
+
+const http = process.getBuiltinModule('node:http'); // an import would double the time of each start
 
 const [loops, pause, hold] = process.argv.slice(2, 5).map(Number);
 const agents = process.argv.slice(5);

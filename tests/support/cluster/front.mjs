@@ -2,8 +2,9 @@
 //
 //   node front.mjs CERTIFICATE KEY HEADERS ERROR_HEADERS   headers of all answers, and of errors: JSON
 import { readFileSync } from 'node:fs';
-import http from 'node:http';
 import https from 'node:https';
+
+const http = process.getBuiltinModule('node:http'); // an import would double the time of each start
 
 const [cert, key, good, bad] = process.argv.slice(2);
 const headers = { good: JSON.parse(good), bad: JSON.parse(bad) };

@@ -10,10 +10,11 @@
 //                                      or {"id":2,"sync":true}
 //
 // usage: node poller.mjs PERIOD_MS POOL_PORT STATUS_PORT
-import http from 'node:http';
 import readline from 'node:readline';
 import { Connection, header } from './http-raw.mjs';
 import { now } from './sh.mjs';
+
+const http = process.getBuiltinModule('node:http'); // an import would double the time of each start
 
 const [period, poolPort, statusPort] = process.argv.slice(2).map(Number);
 const TIMEOUT_MS = 1000;

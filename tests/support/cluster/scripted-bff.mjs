@@ -3,8 +3,9 @@
 // gives `status` and `delay_ms`. Without a match the response is 200, at once.
 // A line without rules keeps them. Each reply has `matched`: the requests that the current rules have answered.
 import { once } from 'node:events';
-import { createServer } from 'node:http';
 import { createInterface } from 'node:readline';
+
+const { createServer } = process.getBuiltinModule('node:http'); // an import would double the time of each start
 
 let rules = [];
 let matched = 0;

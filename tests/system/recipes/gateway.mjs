@@ -2,8 +2,9 @@
 // It logs each request for /api/order, and exits at one for /api/crash. /api/stream sends one line, and never ends.
 // /api/cookie?N sets a cookie of N bytes. Its other routes below /api/ return the status in /run/api, or hang if that is 0.
 import { existsSync, readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { hostname } from 'node:os';
+
+const { createServer } = process.getBuiltinModule('node:http'); // an import would double the time of each start
 
 const { PORT = 3000, HEALTH_PATH = '/health' } = process.env;
 
