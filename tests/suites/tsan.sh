@@ -1,11 +1,12 @@
 # The unit tests of multithreaded code, under ThreadSanitizer.
 phase=compute
-jobs=(unit-{base,check,http,net,render,responder,snapshot,state})
-waiting=(unit-{check,http})
-builds=("tsan ${jobs[*]}")
+units=(unit-{base,check,http,net,render,responder,snapshot,state})
+mapfile -t jobs < <(in_parts "${units[@]}")
+mapfile -t waiting < <(in_parts unit-{check,http})
+builds=("tsan ${units[*]}")
 packages=(ca-certificates iproute2 openssl)
 servers=(prometheus) # for promtool
 
 run() {
-    "build/tsan/bin/$1"
+    run_libcheck tsan "$1"
 }

@@ -1,10 +1,11 @@
 # Each module on its own.
 phase=compute
-mapfile -t jobs < <(programs "$preset" unit)
-waiting=(unit-{check,daemon,http,net,state})
+mapfile -t units < <(programs "$preset" unit)
+mapfile -t jobs < <(in_parts "${units[@]}")
+mapfile -t waiting < <(in_parts unit-{check,daemon,http,net,state})
 builds=("$preset")
 packages=(ca-certificates iproute2 openssl)
 
 run() {
-    "build/$preset/bin/$1"
+    run_libcheck "$preset" "$1"
 }

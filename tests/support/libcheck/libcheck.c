@@ -22,8 +22,29 @@ static const char *path_in_repository(const char *file)
     return path;
 }
 
+/* With TEST_PART=2of3, a program runs about a third of its tests, chosen by their names. */
+static bool is_in_part(const TTest *test)
+{
+    const char *text = getenv("TEST_PART");
+    if (text == NULL)
+        return true;
+    char *end;
+    unsigned long part = strtoul(text, &end, 10);
+    unsigned long parts = strncmp(end, "of", 2) == 0 ? strtoul(end + 2, &end, 10) : 0;
+    if (part < 1 || part > parts || *end != '\0') {
+        fprintf(stderr, "TEST_PART is \"%s\": write a part and their number, such as 2of3\n", text);
+        exit(EXIT_FAILURE);
+    }
+    unsigned long sum = 0;
+    for (const char *letter = test->name; *letter != '\0'; letter++)
+        sum += (unsigned char)*letter;
+    return sum % parts == part - 1;
+}
+
 bool test_is_selected(const TTest *test)
 {
+    if (!is_in_part(test))
+        return false;
     const char *pattern = getenv("TEST_ONLY");
     return pattern == NULL || strstr(test->name, pattern) != NULL ||
            strstr(path_in_repository(test->file), pattern) != NULL;

@@ -4,7 +4,8 @@
 
 #include <check.h>
 
-/* False if TEST_ONLY is set, and its text is in neither the test's name nor the path of its file.
+/* False if TEST_ONLY is set, and its text is in neither the test's name nor the path of its file,
+ * or if the test is outside the part that TEST_PART names.
  * tcase_add_test() and its variants leave out such a test. */
 bool test_is_selected(const TTest *test);
 

@@ -48,6 +48,24 @@ programs() {
     ninja -C "build/$1" -t targets all 2>/dev/null | sed -nE "s#^bin/($2-[a-z0-9_-]+): .*#\1#p" | sort -u
 }
 
+# in_parts PROGRAM…: the jobs for these libcheck programs. Two of them wait for minutes, so their tests are shared among several jobs.
+in_parts() {
+    local program
+    for program in "$@"; do
+        case $program in
+        unit-check) printf '%s\n' "$program".{1..4}of4 ;;
+        unit-http) printf '%s\n' "$program".{1..2}of2 ;;
+        *) echo "$program" ;;
+        esac
+    done
+}
+
+# run_libcheck PRESET JOB: the job is a program, or one of its parts.
+run_libcheck() {
+    [[ $2 != *.* ]] || local -x TEST_PART=${2#*.}
+    "build/$1/bin/${2%.*}"
+}
+
 # run_node_test FILE…
 run_node_test() {
     node --test --test-reporter=tap "$@"

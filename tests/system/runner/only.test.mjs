@@ -69,6 +69,15 @@ for (const [framework, createFiles, perTest] of [['libcheck', libcheck, 1], ['no
   });
 }
 
+test('the parts of a libcheck program run each of its tests once', () => {
+  libcheck();
+  const files = (jobs) => ({ 'a.sh': `jobs=(${jobs}); run() { mkdir -p build/dev; ln -sT "${scratch}" build/dev/bin; run_libcheck dev $1; }` });
+  const { stdout, total } = run(files('unit.{1..2}of2'), ['a']);
+  assert.equal(total, '5 passed, 0 failed, 0 skipped', stdout);
+  assert.equal(run(files('unit.{1..2}of2'), ['a', '--only', 'times_out']).total, '1 passed, 0 failed, 0 skipped');
+  assert.match(run(files('unit.3of2'), ['a']).stdout, /TEST_PART is "3of2"/);
+});
+
 const SCRIPTS = {
   'a.sh': 'run() { check "one *" true; check two false; run_script /bin/echo "4 passed, 0 failed"; }',
   'b.sh': 'run() { check three true; }',
