@@ -1,7 +1,10 @@
 # Formatting, static analysis, layering and documentation checks.
 phase=compute
 urgent=yes
-jobs=(quick tidy tidy-changed cppcheck cppcheck-changed)
+jobs=(quick tidy cppcheck)
+# A run that checks all files has no use for these.
+wants tidy || jobs+=(tidy-changed)
+wants cppcheck || jobs+=(cppcheck-changed)
 builds=(release)
 packages=(clang-22 clang-format-22 clang-tidy-22 shellcheck)
 ! wants cppcheck cppcheck-changed || packages+=(cppcheck)
