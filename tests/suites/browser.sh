@@ -1,5 +1,6 @@
 # The example app in Chromium while gateways and agents fail.
 root=yes
+timed=(all)
 jobs=(cases compare tests/system/browser/{incidents,status-page,timeline}.test.mjs)
 builds=(release)
 packages=(chromium dbus-x11 fonts-dejavu-core iproute2 nftables openssl curl)

@@ -1,5 +1,6 @@
 # The client in Chromium, Firefox and WebKit, over HTTPS and HTTP/2.
 root=yes
+timed=(all)
 jobs=(chromium firefox webkit network slow-link csp outcomes page-load-chromium page-load-firefox)
 builds=(release client)
 ! wants slow-link || builds+=('release glbp-link')

@@ -1,5 +1,6 @@
 # Virtual addresses: forwarders in network namespaces, under faults and deploys.
 root=yes
+timed=(all)
 # Every other module of the folder is a job, which fails unless forward.test.mjs has its cases.
 mapfile -t case_files < <(basename -a tests/system/forward/*.mjs | grep -vxF -e forward.test.mjs -e status-page.mjs -e steps.mjs)
 jobs=("${case_files[@]}" demo)

@@ -1,5 +1,6 @@
 # A page that sends POSTs in Chromium while a BFF fails behind nginx, and the handover service.
 root=yes
+timed=(all)
 jobs=(tests/system/writes/*.test.mjs)
 builds=(release)
 packages=(chromium iproute2 nftables procps util-linux curl openssl)

@@ -4,8 +4,8 @@
 : "${logs:?}"
 
 CORES=$(nproc)
-# A site mostly waits, and uses 0.1 to 0.6 of a core. The limit keeps a large machine within the kernel's default tables.
-SITES=$((CORES + 3 < 12 ? CORES + 3 : 12))
+# shellcheck source=tests/support/runner/budget.sh
+. tests/support/runner/budget.sh
 
 # call_suite JOB
 call_suite() {
@@ -17,69 +17,79 @@ call_suite() {
     fi
 }
 
+call_suite_with_log() {
+    (load_suite "${job_suites[$1]}"; with_timeout "$timeout_s" call_suite "$1") >"${job_files[$1]}.log" 2>&1 </dev/null
+}
+
 is_preparation() {
     [[ ${job_names[$1]} == *:prepare ]]
 }
 
 # run_job JOB: a job whose preparation failed does not run. The report of that preparation stands for it.
 run_job() {
-    local started=$SECONDS status
+    local started=$SECONDS file=${job_files[$1]} status TIMEFORMAT='%1U %1S'
     if [ -e "$logs/${job_suites[$1]}/prepare.unprepared" ]; then
         report_omitted_job "$1"
         return
     fi
-    (load_suite "${job_suites[$1]}"; with_timeout "$timeout_s" call_suite "$1") >"${job_files[$1]}.log" 2>&1 </dev/null
+    { time call_suite_with_log "$1"; } 2>"$file.cpu"
     status=$?
     if is_preparation "$1" && ((status != 0)); then
-        touch "${job_files[$1]}.unprepared"
+        touch "$file.unprepared"
     fi
-    report_job "$1" $status $((SECONDS - started))
+    report_job "$1" $status $((SECONDS - started)) "$(tail -n 1 "$file.cpu" | tr , . | LC_ALL=C awk '{ print $1 + $2 }')"
 }
 
-# jobs_in QUEUE: their numbers, longest first. Those that seconds.txt does not list are short.
+# jobs_in QUEUE…: the numbers of their jobs that have not ended. In each queue, the longest job is first.
 jobs_in() {
-    local job name seconds
-    local -A expected=()
-    while read -r seconds name; do
-        [[ ! $seconds =~ ^[0-9]+$ ]] || expected[$name]=$seconds
-    done <tests/suites/seconds.txt
-    for job in "${!job_queues[@]}"; do
-        [[ ${job_queues[job]} != "$1" || -e ${job_files[job]}.counts ]] || echo "${expected[${job_names[job]}]:-0} $job"
-    done | sort --stable --key 1,1nr | cut -d ' ' -f 2
+    local queue job
+    for queue in "$@"; do
+        while read -r _ _ job; do
+            [ "${job_queues[job]}" != "$queue" ] || echo "$job"
+        done < <(estimate_jobs)
+    done
 }
 
-# run_queue LIMIT JOB…: starts them in this order, and runs at most LIMIT at a time.
-run_queue() (
-    local job
-    for job in "${@:2}"; do
-        while [ "$(jobs -rp | wc -l)" -ge "$1" ]; do
+# run_queues HAS_ROOM QUEUE…: starts their jobs in order. `HAS_ROOM JOB…` tells whether those jobs may run side by side.
+# A job may always run alone.
+run_queues() (
+    local job pid running job_of=()
+    for job in $(jobs_in "${@:2}"); do
+        while
+            running=()
+            for pid in $(jobs -rp); do
+                running+=("${job_of[pid]}")
+            done
+            ((${#running[@]} > 0)) && ! "$1" "$job" "${running[@]}"
+        do
             wait -n
         done
         run_job "$job" &
+        job_of[$!]=$job
     done
     wait
 )
 
+has_core_for_each() {
+    (($# <= CORES))
+}
+
 compute_phase() {
-    local queue
-    mapfile -t queue < <(jobs_in waiting)
-    run_queue ${#queue[@]} "${queue[@]}" &
-    mapfile -t queue < <(jobs_in urgent; jobs_in compute)
-    run_queue "$CORES" "${queue[@]}"
+    run_queues true waiting &
+    run_queues has_core_for_each urgent compute
     wait
 }
 
-# A file runs one case at a time, unless there are so few files that they would leave the machine idle.
+# The jobs with time limits run together, so that their lower budget lasts for only a part of the phase.
 system_phase() {
-    local queue
-    mapfile -t queue < <(jobs_in system)
-    GLBP_JOBS=$((${#queue[@]} > 0 && ${#queue[@]} < SITES ? SITES / ${#queue[@]} : 1)) run_queue $SITES "${queue[@]}"
+    local queued
+    mapfile -t queued < <(jobs_in timed system)
+    estimate_shares
+    GLBP_JOBS=$(cases_at_once "${queued[@]}") run_queues is_within_budget timed system
 }
 
 run_phases() {
-    local queue
     timed_step 'compute phase' compute_phase
     timed_step 'system phase' system_phase
-    mapfile -t queue < <(jobs_in last)
-    run_queue 1 "${queue[@]}"
+    run_queues false last
 }

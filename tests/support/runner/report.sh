@@ -3,7 +3,7 @@
 # What tests/run prints: each failure at once, a line per suite, and the summary.
 #
 # A job leaves these files: .log, its output; .notes, a line for each failure, skip and retry; .repeat, the commands that
-# repeat its failures; and .counts, "PASSED FAILED SKIPPED RETRIED SECONDS".
+# repeat its failures; and .counts, "PASSED FAILED SKIPPED RETRIED SECONDS CPU_SECONDS".
 : "${logs:?}"
 # shellcheck source=tests/support/runner/skips.sh
 . tests/support/runner/skips.sh
@@ -74,7 +74,7 @@ sum_counts() {
         files+=("${job_files[job]}.counts")
         [ -e "${files[-1]}" ] || return 1
     done
-    awk '{ for (i = 1; i <= 5; i++) sum[i] += $i } END { printf "%d %d %d %d %d\n", sum[1], sum[2], sum[3], sum[4], sum[5] }' \
+    LC_ALL=C awk '{ for (i = 1; i <= 6; i++) sum[i] += $i } END { for (i = 1; i <= 6; i++) printf "%d%s", sum[i], i < 6 ? " " : "\n" }' \
         "${files[@]}" </dev/null
 }
 
@@ -91,7 +91,7 @@ counts_of_suite() {
 report_suite() {
     local counts
     read -ra counts < <(counts_of_suite "$1") || return 0
-    printf '%-15s %5d passed %3d failed %3d skipped %2d retried %5d s\n' "$1" "${counts[@]}"
+    printf '%-15s %5d passed %3d failed %3d skipped %2d retried %5d s %5d s of CPU\n' "$1" "${counts[@]}"
 }
 
 # print_result JOB: the failures of a job that has ended, and its suite's line if it was the last one.
@@ -106,7 +106,7 @@ print_result() {
     report_suite "${job_suites[$1]}"
 }
 
-# finish_job JOB PASSED FAILED SKIPPED RETRIED SECONDS: jobs take turns, so that their output does not mix.
+# finish_job JOB PASSED FAILED SKIPPED RETRIED SECONDS CPU_SECONDS: jobs take turns, so that their output does not mix.
 finish_job() (
     local file=${job_files[$1]}
     exec 9<"$logs" && flock 9
@@ -116,15 +116,15 @@ finish_job() (
     print_result "$1"
 )
 
-# report_job JOB STATUS SECONDS
+# report_job JOB STATUS SECONDS CPU_SECONDS
 report_job() {
     local counts
     read -ra counts < <(count_job "$1" "$2")
-    finish_job "$1" "${counts[@]}" "$3"
+    finish_job "$1" "${counts[@]}" "$3" "$4"
 }
 
 report_omitted_job() {
-    finish_job "$1" 0 0 0 0 0
+    finish_job "$1" 0 0 0 0 0 0
 }
 
 # print_all EXTENSION: that file of each job that has one.
@@ -139,7 +139,7 @@ print_all() {
 record_seconds() {
     local job
     for job in "${!job_files[@]}"; do
-        echo "$(cut -d ' ' -f 5 "${job_files[job]}.counts") ${job_names[job]}"
+        echo "$(cut -d ' ' -f 5,6 "${job_files[job]}.counts") ${job_labels[job]}"
     done | sort -nr >"$logs/seconds.txt"
 }
 
@@ -149,7 +149,7 @@ summarize() {
     for job in "${!job_files[@]}"; do
         # A job that was killed left no counts.
         [ ! -e "${job_files[job]}.counts" ] || continue
-        echo "0 1 0 0 0" >"${job_files[job]}.counts"
+        echo "0 1 0 0 0 0" >"${job_files[job]}.counts"
         echo "failed: ${job_names[job]}: did not finish" >"${job_files[job]}.notes"
     done
     read -r passed failed skipped _ < <(sum_counts "${!job_files[@]}")

@@ -67,7 +67,9 @@ kept_file() {
 # keep_result JOB FAILURES: a preparation that passed runs again, because a run in between may have replaced what it built.
 keep_result() {
     [ -n "$journal" ] || return 0
-    is_preparation "$1" && (($2 == 0)) || copy_result "${job_files[$1]}" "$(kept_file "$1")"
+    if (($2 > 0)) || ! is_preparation "$1"; then
+        copy_result "${job_files[$1]}" "$(kept_file "$1")"
+    fi
 }
 
 # Restores the results of the jobs that have ended, and prints them again. For a new run, it creates the folder.

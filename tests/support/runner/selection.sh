@@ -5,9 +5,9 @@
 # An entry names a suite, and may name one of its jobs. One from a file has a line number, and may have a pattern.
 suites=() entry_suites=() entry_jobs=() entry_patterns=() entry_lines=() selection_file=''
 
-# For each job: its suite, the argument of its run(), its name on the command line, the pattern of its entry, the path of
-# its files without their extensions, and its queue: waiting, urgent, compute, system or last.
-job_suites=() job_arguments=() job_names=() job_patterns=() job_files=() job_queues=()
+# For each job: its suite, the argument of its run(), its name on the command line, the pattern of its entry, its label in
+# seconds.txt, the path of its files without their extensions, and its queue: waiting, urgent, compute, timed, system or last.
+job_suites=() job_arguments=() job_names=() job_patterns=() job_labels=() job_files=() job_queues=()
 
 # complain LINE MESSAGE: about an entry.
 complain() {
@@ -59,10 +59,17 @@ list_jobs() (
     [[ $phase =~ ^(compute|system|last)$ ]] || { echo "tests/suites/$1.sh: phase must be compute, system or last" >&2; return 1; }
     queue=$phase
     [ "$urgent" = no ] || queue=urgent
+    [ "${timed[*]}" != all ] || queue=timed
     [ ${#jobs[@]} -gt 0 ] || echo "$queue"
     for argument in "${jobs[@]}"; do
         name=${argument##*/} name=${name%.mjs}
-        if [[ " ${waiting[*]} " == *" $argument "* ]]; then echo -n waiting; else echo -n "$queue"; fi
+        if [[ " ${waiting[*]} " == *" $argument "* ]]; then
+            echo -n waiting
+        elif [[ " ${timed[*]} " == *" $argument "* ]]; then
+            echo -n timed
+        else
+            echo -n "$queue"
+        fi
         echo " ${name%.test} $argument"
     done
 )
@@ -72,6 +79,7 @@ add_job() {
     local file=$logs/$1/${2:-run}${5:+-line-$6}
     [[ " ${job_files[*]} " != *" $file "* ]] || return 0
     job_suites+=("$1") job_names+=("$1${2:+:$2}") job_arguments+=("$3") job_queues+=("$4") job_patterns+=("${5:-}") job_files+=("$file")
+    job_labels+=("${job_names[-1]}${5:+ $5}")
 }
 
 # expand_entry INDEX: fails if it names a job that its suite lacks.

@@ -6,7 +6,7 @@
 # shellcheck disable=SC2034  # the other parts of the runner read them
 load_suite() {
     loaded_suite=$1 phase=system root=no cases=yes urgent=no empty_jobs=no timeout_s=2400
-    jobs=() waiting=() packages=() servers=() node_modules=() builds=()
+    jobs=() waiting=() timed=() packages=() servers=() node_modules=() builds=()
     # shellcheck source=/dev/null
     . "tests/suites/$1.sh"
 }

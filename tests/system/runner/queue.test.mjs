@@ -1,5 +1,6 @@
 // The order in which tests/run starts its jobs, and how many run at a time.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { run } from './copy.mjs';
 
@@ -26,17 +27,78 @@ test('the system phase starts after all preparations and compute jobs, and the l
   assert.equal(lines.at(-1), 'last');
 });
 
-for (const [phase, limit] of [['compute', 2], ['system', 5]]) {
-  test(`on two cores, the ${phase} phase runs ${limit} jobs at a time`, () => {
-    const meet = waitUntil(`[ $(ls began-* | wc -l) -ge ${limit} ]`);
-    const result = run({
-      'a.sh': `phase=${phase}; jobs=({1..8}); run() { echo 1 >&3; touch began-$1; check met ${meet}; sleep 0.3; echo -1 >&3; }`,
-    }, ['a'], cores(2));
-    let running = 0;
-    assert.equal(Math.max(...trace(result).map((change) => running += Number(change))), limit);
-    assert.equal(result.total, '8 passed, 0 failed, 0 skipped');
-  });
+/** Asserts that exactly `limit` jobs of a suite ran at a time. */
+function assertAtATime(limit, definition, files = {}, env = cores(2)) {
+  const meet = waitUntil(`[ $(ls began-* | wc -l) -ge ${limit} ]`);
+  const count = limit + 3;
+  const result = run({
+    'a.sh': `${definition}; jobs=({1..${count}}); run() { echo 1 >&3; touch began-$1; check met ${meet}; sleep 0.3; echo -1 >&3; }`,
+    ...files,
+  }, ['all'], { NO_INSTALL: '1', ...env });
+  let running = 0;
+  assert.equal(Math.max(...trace(result).map((change) => running += Number(change))), limit);
+  assert.match(result.stdout, new RegExp(`^a +${count} passed +0 failed`, 'm'));
 }
+
+/** The lines of seconds.txt for 15 jobs that take 100 s, and use that many percent of a core. */
+const measured = (share, suite = 'a') => Array.from({ length: 15 }, (_, i) => `100 ${share} ${suite}:${i + 1}\n`).join('');
+
+test('on two cores, the compute phase runs 2 jobs at a time', () => assertAtATime(2, 'phase=compute'));
+
+for (const [name, limit, definition, seconds, count = 2] of [
+  ['light jobs', 8, 'phase=system', measured(20)],
+  ['heavy jobs', 2, 'phase=system', measured(60)],
+  ['heavy jobs on four cores', 5, 'phase=system', measured(60), 4],
+  ['jobs that need more than the machine has', 1, 'phase=system', measured(300)],
+  ['jobs that only wait', 12, 'phase=system', measured(0)],
+  ['light jobs with time limits', 7, 'timed=(all)', measured(20)],
+  ['light jobs with a browser', 5, 'packages=(chromium)', measured(20)],
+  ['unmeasured jobs of a heavy suite', 2, 'phase=system', '100 60 a:other\n100 - a:1\n100 1 a:prepare\n100 1 b'],
+  ['jobs of an unmeasured suite', 5, 'phase=system', ''],
+]) {
+  test(`${name} run ${limit} at a time`, () => assertAtATime(limit, definition, { 'seconds.txt': seconds }, cores(count)));
+}
+
+test('a job with time limits starts first, and has fewer neighbours only until it has ended', () => {
+  const began = (count) => waitUntil(`[ $(ls began-* | wc -l) -ge ${count} ]`);
+  const { output, total } = run({
+    'a.sh': `jobs=({1..4} timed); timed=(timed)
+      run() {
+        touch began-$1
+        if [ $1 = timed ]; then check met ${began(3)}; sleep 0.5; echo began-* >&3; else check met ${began(5)}; fi
+      }`,
+    'seconds.txt': `${measured(40)}10 4 a:timed\n`,
+  }, ['a'], cores(2));
+  assert.deepEqual([output[3], total], ['began-1 began-2 began-timed\n', '5 passed, 0 failed, 0 skipped']);
+});
+
+/** What estimates.awk expects of a job that used 20 % of a core, after other jobs of 10 s have needed these CPU times. */
+function shareAfter(...times) {
+  const table = `100 20 a\n${times.map((_, i) => `10 10 b:${i}\n`).join('')}`;
+  const input = `0 - a\n${times.map((time, i) => `${i + 1} ${time} b:${i}\n`).join('')}`;
+  const printed = execFileSync('bash', ['-c', 'awk -f tests/support/runner/estimates.awk <(echo "$0") -', table], { input, encoding: 'utf8' });
+  return Number(printed.split(' ')[1]);
+}
+
+test('the shares follow the speed of this processor, as most jobs that have ended show it', () => {
+  assert.equal(shareAfter(10, 10, 10, 1, 90), 20);
+  assert.equal(shareAfter(20, 1, 20, 90, 20), 33);
+  assert.equal(shareAfter(6, 6, 6, 6, 6), 13);
+  assert.equal(shareAfter(0, 0, 0, 0, 0), 11);
+  assert.equal(shareAfter(20, 20), 20);
+});
+
+test('a run records the elapsed time and the CPU time of each job, by its entry', () => {
+  const busy = 'node -e "while (process.cpuUsage().user < 1e6);"';
+  const { output } = run({
+    'a.sh': `jobs=(busy idle); run() { if [ $1 = busy ]; then check one ${busy}; else check two sleep 2; fi; }`,
+    'ci.txt': 'a:busy\na:idle two',
+    'outer.sh': 'run() { tests/run ci; cat build/tests/seconds.txt >&3; }',
+  }, ['outer']);
+  assert.ok(/^\d+ (\S+) a:busy$/m.exec(output[3])[1] >= 1, output[3]);
+  const [, elapsed, cpu] = /^(\d+) (\S+) a:idle two$/m.exec(output[3]);
+  assert.ok(elapsed >= 2 && cpu < 1, output[3]);
+});
 
 test('jobs that mostly wait do not count toward the limit', () => {
   const { total } = run({
@@ -52,7 +114,7 @@ test('urgent jobs start first, and then the longest', () => {
     'a.sh': `jobs=(unlisted short long); ${suite}`,
     'b.sh': `jobs=(medium); ${suite}`,
     'c.sh': `jobs=(lint); urgent=yes; ${suite}`,
-    'seconds.txt': '# A comment.\n9 a:short\n100 a:long\n20 b:medium\n',
+    'seconds.txt': '# A comment.\n9 8 a:short\n100 - a:long\n20 1.5 b:medium\n',
   }, ['all'], cores(1))), ['lint', 'long', 'medium', 'short', 'unlisted']);
 });
 
@@ -60,6 +122,7 @@ test('a file runs one case at a time in a full queue, and several when it is alo
   const files = { 'a.sh': 'jobs=({1..5}); run() { echo $GLBP_JOBS >&3; check a true; }' };
   assert.deepEqual(trace(run(files, ['a'], cores(2))), ['1', '1', '1', '1', '1']);
   assert.deepEqual(trace(run(files, ['a:3'], cores(2))), ['5']);
+  assert.deepEqual(trace(run({ ...files, 'seconds.txt': measured(60) }, ['a:3'], cores(2))), ['2']);
 });
 
 test('a failed preparation is one failure, and its jobs do not run', () => {
