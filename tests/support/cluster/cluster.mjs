@@ -274,8 +274,8 @@ export class Cluster {
     await this.until(at, converged(this.names), { timeout: 30000, what: `${host.name} is back` });
   }
 
-  /** Ends everything. Returns what went wrong with the agents themselves: crashes, sanitizers. */
-  async stop({ keep = false } = {}) {
+  /** Ends the agents. Returns what went wrong with them: crashes, sanitizers. */
+  async stopAgents() {
     const troubles = [];
     for (const host of this.hosts) {
       if (!host.agent) continue;
@@ -294,6 +294,12 @@ export class Cluster {
       const line = host.agentLog().split('\n').find((text) => SANITIZER.test(text));
       if (line) troubles.push(`${host.name}: ${line} (${host.log('agent')})`);
     }
+    return troubles;
+  }
+
+  /** Ends everything. Returns what went wrong with the agents themselves: crashes, sanitizers. */
+  async stop({ keep = false } = {}) {
+    const troubles = await this.stopAgents();
     for (const { bff, poller } of this.hosts) {
       bff?.kill('SIGKILL');
       poller?.kill('SIGKILL');

@@ -82,6 +82,11 @@ export function attempt(host, ...args) {
 
 export const glbpctl = async (host, ...args) => (await attempt(host, ...args)).output;
 
+export const untilHealthy = (cluster) => Promise.all(cluster.hosts.map((host) => untilMatch(async () => {
+  const { conditions, groups: [{ avg, standby, gateways }] } = await host.status();
+  return `${avg} ${standby} ${gateways.map(({ probe }) => probe).join()} ${conditions.length}`;
+}, /^bff-1 bff-2 ok,ok,ok 0$/)));
+
 /** Returns once nothing is wrong on any host, and no first probe of bff-3 is still in flight. */
 export async function start(cluster, tools) {
   writeFileSync(namesFile(cluster), `127.0.0.1 localhost\n${HOSTS.map((i) => `${ip4(i)} ${publicName(i)}\n`).join('')}`);
@@ -97,10 +102,7 @@ export async function start(cluster, tools) {
     host.startAgent();
   }
   await cluster.until(now(), converged(cluster.names), { timeout: 30000, what: 'the cold start' });
-  await Promise.all(cluster.hosts.map((host) => untilMatch(async () => {
-    const { conditions, groups: [{ avg, standby, gateways }] } = await host.status();
-    return `${avg} ${standby} ${gateways.map(({ probe }) => probe).join()} ${conditions.length}`;
-  }, /^bff-1 bff-2 ok,ok,ok 0$/)));
+  await untilHealthy(cluster);
   // That status has only the leader's results. A fault that met the standby's probe would be logged as one of the URL.
   const accessLog = join(cluster.hosts[2].dir, 'access.log');
   await until("the standby's probe", () => readFileSync(accessLog, 'utf8').includes(`${ip4(2)} `));

@@ -7,11 +7,12 @@ import { describe } from 'node:test';
 import { makeCertificate } from '../../support/cluster/certificate.mjs';
 import { consumerTest, nginxConfig } from '../../support/cluster/consumers.mjs';
 import {
-  attempt, certify, configureNginx, dropIncoming, HOSTS, namesFile, patch, publicName, reloadNginx, start, TO_AGENT, TO_GATEWAY,
+  attempt, certify, configureNginx, dropIncoming, namesFile, patch, publicName, reloadNginx, start, TO_AGENT, TO_GATEWAY,
   trustFile,
 } from '../../support/cluster/installed.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { run } from '../../support/cluster/sh.mjs';
+import { OPTIONS, shareHosts } from '../../support/cluster/shared-hosts.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { until } from '../../support/wait.mjs';
 
@@ -330,6 +331,10 @@ const INCIDENTS = {
     inject: (host) => writeFileSync(host.file, '{\n  "node": "bff-3"\n  "secret": 1\n}'),
     code: 1, lines: [/^this host: \/\S+\/bff-3\/gateway.json:3:10 has a syntax error, so the agent would fail at its next start: .*check-config \/\S+ /],
   },
+};
+
+// These get their own hosts. The probes that an earlier row has requested would find the fault, even if this doctor requested none.
+const FOUND_BY_PROBES = {
   'port 443 was closed a moment ago': {
     inject: (host) => dropIncoming(host, 'tcp dport 443'), code: 1, lines: [/the checks pass, but \S+ has stopped responding/],
   },
@@ -339,21 +344,28 @@ const INCIDENTS = {
   },
 };
 
+async function assertDiagnosis(cluster, tools, { inject, args = [], code, lines }) {
+  const host = cluster.hosts[2];
+  await inject?.(host, tools);
+  const result = await attempt(host, 'doctor', ...args);
+  const printed = result.output.trimEnd().split('\n');
+  assert.deepEqual([result.code, printed.length], [code, lines.length], result.output);
+  lines.forEach((line, i) => assert.match(printed[i], line));
+  assert.doesNotMatch(result.output, /secret/);
+}
+
 describe('doctor', SIDE_BY_SIDE, () => {
-  for (const [name, { inject, timers, args = [], code, lines }] of Object.entries(INCIDENTS)) {
+  const sharedTest = shareHosts();
+  for (const [name, incident] of Object.entries(INCIDENTS)) sharedTest(name, (cluster, tools) => assertDiagnosis(cluster, tools, incident));
+
+  for (const [name, incident] of Object.entries(FOUND_BY_PROBES)) {
     const withTimers = (config, i) => {
       patch(config, i);
-      if (timers) config.groups[0].timers = timers;
+      if (incident.timers) config.groups[0].timers = incident.timers;
     };
-    consumerTest(name, { started: false, period: 500, peers: HOSTS.map(ip4), patch: withTimers }, async (cluster, tools) => {
+    consumerTest(name, { ...OPTIONS, patch: withTimers }, async (cluster, tools) => {
       await start(cluster, tools);
-      const host = cluster.hosts[2];
-      await inject?.(host, tools);
-      const result = await attempt(host, 'doctor', ...args);
-      const printed = result.output.trimEnd().split('\n');
-      assert.deepEqual([result.code, printed.length], [code, lines.length], result.output);
-      lines.forEach((line, i) => assert.match(printed[i], line));
-      assert.doesNotMatch(result.output, /secret/);
+      await assertDiagnosis(cluster, tools, incident);
     });
   }
 });

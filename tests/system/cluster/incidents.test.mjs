@@ -8,13 +8,14 @@ import { fileURLToPath } from 'node:url';
 import { consumerTest } from '../../support/cluster/consumers.mjs';
 import { writeKey } from '../../support/cluster/faults.mjs';
 import {
-  configureNginx, dropIncoming, glbpctl, HOSTS, namesFile, patch, publicName, replaceCertificate, start, startNginx, TO_AGENT,
+  configureNginx, dropIncoming, glbpctl, HOSTS, namesFile, publicName, replaceCertificate, start, startNginx, TO_AGENT,
   TO_GATEWAY,
 } from '../../support/cluster/installed.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { sees, untilMatch } from '../../support/cluster/operator.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
+import { OPTIONS, shareHosts } from '../../support/cluster/shared-hosts.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { until } from '../../support/wait.mjs';
 
@@ -72,9 +73,10 @@ const certificateWarning = (text) => ({ log: text, codes: ['gateway_certificate'
 
 // here, others: `log` matches the first warning or notice, if any, `codes` are the conditions that people see, and `says` matches the
 // first of them. `first` is a finding of doctor's own that precedes them. weight: of the affected gateway.
+// changesNetwork: the row adds a host, cuts a link or changes an address, so it gets its own hosts.
 const INCIDENTS = {
   'the host is cloned with its host name': {
-    spare: 1,
+    changesNetwork: true,
     async inject(host) {
       const at = now();
       await startCopy(host);
@@ -178,6 +180,7 @@ const INCIDENTS = {
     others: GATEWAY_DOWN, weight: 0,
   },
   'the host loses power': {
+    changesNetwork: true,
     inject(host) {
       host.cluster.net.isolate(host.i);
       host.crash();
@@ -238,6 +241,7 @@ const INCIDENTS = {
     weight: 100,
   },
   'the host has a new address, and its DNS record has the old one': {
+    changesNetwork: true,
     async inject(host) {
       const { cluster: { net, hosts } } = host;
       net.flush(host.i);
@@ -338,7 +342,15 @@ async function assertDiagnosis(host, { log, first, codes, hidden = [], says }, l
   assert.doesNotMatch(logged() + JSON.stringify(conditions), /secret/);
 }
 
-const OPTIONS = { started: false, period: 500, peers: HOSTS.map(ip4), patch };
+async function playIncident(cluster, tools, { inject, here, others, weight, afterwards }) {
+  const [leader, standby, host] = cluster.hosts;
+  const logStarts = new Map(cluster.hosts.map((each) => [each, each.agentLog().length]));
+  await inject(host, tools);
+  if (here) await assertDiagnosis(host, here, logStarts.get(host));
+  await Promise.all([leader, standby].map((other) => assertDiagnosis(other, others, logStarts.get(other))));
+  assert.deepEqual((await leader.status()).groups[0].gateways.map((gateway) => gateway.weight), [100, 100, weight]);
+  await afterwards?.(host, leader, tools);
+}
 
 /** bff-1 has two addresses and bff-2 gets a new one. Both restart, and the spare host replaces bff-3. */
 async function moveNames(cluster, tools) {
@@ -365,7 +377,7 @@ async function moveNames(cluster, tools) {
 }
 
 describe('incidents', SIDE_BY_SIDE, () => {
-  consumerTest('a host that restarts, gets a new address, has two or is replaced is no clone', { ...OPTIONS, spare: 1 }, async (cluster, tools) => {
+  consumerTest('a host that restarts, gets a new address, has two or is replaced is no clone', OPTIONS, async (cluster, tools) => {
     const hosts = await moveNames(cluster, tools);
     await sleep(CLONE_WARNING_MS + 3000);
     for (const host of hosts) {
@@ -374,16 +386,15 @@ describe('incidents', SIDE_BY_SIDE, () => {
     }
   });
 
-  for (const [name, { spare = 0, inject, here, others, weight, afterwards }] of Object.entries(INCIDENTS)) {
-    consumerTest(name, { ...OPTIONS, spare }, async (cluster, tools) => {
-      await start(cluster, tools);
-      const [leader, standby, host] = cluster.hosts;
-      const logStarts = new Map(cluster.hosts.map((each) => [each, each.agentLog().length]));
-      await inject(host, tools);
-      if (here) await assertDiagnosis(host, here, logStarts.get(host));
-      await Promise.all([leader, standby].map((other) => assertDiagnosis(other, others, logStarts.get(other))));
-      assert.deepEqual((await leader.status()).groups[0].gateways.map((gateway) => gateway.weight), [100, 100, weight]);
-      await afterwards?.(host, leader, tools);
-    });
+  const sharedTest = shareHosts();
+  for (const [name, incident] of Object.entries(INCIDENTS)) {
+    if (incident.changesNetwork) {
+      consumerTest(name, OPTIONS, async (cluster, tools) => {
+        await start(cluster, tools);
+        await playIncident(cluster, tools, incident);
+      });
+    } else {
+      sharedTest(name, (cluster, tools) => playIncident(cluster, tools, incident));
+    }
   }
 });
