@@ -4,6 +4,7 @@ jobs=(tests/system/runner/*.test.mjs tests/bench/overload/report.test.mjs)
 ! wants wordings || builds=(release)
 packages=(libc6-dev pkgconf check)
 ! wants namespaces || packages+=(iproute2 nftables procps)
+! wants resume || packages+=(git)
 node_modules=(client tests)
 
 run() {

@@ -1,5 +1,6 @@
 # Ten minutes of faults in five real hosts, while clients send requests.
 root=yes
+timed=(all)
 cases=no
 builds=(release)
 packages=(nodejs iproute2 nftables procps)

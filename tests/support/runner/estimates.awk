@@ -31,12 +31,12 @@ function scaled(share, slowness) {
 $1 !~ /^[0-9]+$/ { next }
 {
     name = $0
-    sub(/^ *[^ ]+ +[^ ]+ +/, "", name)
+    gsub(/^[ \t]*[^ \t]+[ \t]+[^ \t]+[ \t]+|[ \t\r]+$/, "", name)
 }
 
 FILENAME == ARGV[1] {
     seconds[name] = $1
-    if ($2 == "-") next
+    if ($2 !~ /^[0-9]/) next
     cpu[name] = $2
     if (name ~ /:prepare$/) next
     suite_seconds[suite_of(name)] += $1

@@ -4,7 +4,7 @@
 
 # select_tests PATTERN: applies to everything that this shell starts. An empty pattern selects all tests.
 select_tests() {
-    unset TEST_ONLY
+    unset TEST_ONLY TEST_PART
     [ -z "$1" ] || export TEST_ONLY=$1 NODE_OPTIONS="${NODE_OPTIONS:-} --import=\"$PWD/tests/support/runner/only.mjs\""
 }
 

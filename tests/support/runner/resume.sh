@@ -10,8 +10,8 @@ UNFINISHED=$logs/unfinished
 # A job has ended once it has its counts, so they are copied last.
 RESULT_EXTENSIONS=(log notes repeat unprepared counts)
 
-# The folder of this run. It is empty if this run cannot be continued.
-journal=''
+# The folder of this run, and the commit at its start. The folder is '' if this run cannot be continued.
+journal='' journal_commit=''
 
 # Prints the commit, or fails if the files differ from it.
 clean_commit() {
@@ -42,7 +42,10 @@ needs_earlier_counters() {
 
 # choose_journal NAME: makes this run one that can be continued, if its sources are committed.
 choose_journal() {
-    clean_commit >/dev/null || return 0
+    if ! journal_commit=$(clean_commit); then
+        echo "this run cannot be continued after an interruption, because 'git status' shows changes or fails"
+        return
+    fi
     journal=$UNFINISHED/$1
     [[ -d $journal && $(cat "$journal/options" 2>/dev/null) != "$(describe_options)" ]] || return 0
     echo "the interrupted run of '$1' cannot continue, because it had other options"
@@ -52,10 +55,9 @@ choose_journal() {
 # copy_result FROM TO: both are paths without an extension.
 copy_result() {
     local extension
-    mkdir -p "${2%/*}" || return
     for extension in "${RESULT_EXTENSIONS[@]}"; do
         [ -e "$1.$extension" ] || continue
-        cp "$1.$extension" "$2.copy" && mv "$2.copy" "$2.$extension" || return
+        cp "$1.$extension" "$2.copy" && sync "$2.copy" && mv "$2.copy" "$2.$extension" || return
     done
 }
 
@@ -67,21 +69,29 @@ kept_file() {
 # keep_result JOB FAILURES: a preparation that passed runs again, because a run in between may have replaced what it built.
 keep_result() {
     [ -n "$journal" ] || return 0
-    if (($2 > 0)) || ! is_preparation "$1"; then
+    if [ "$(clean_commit)" != "$journal_commit" ]; then
+        rm -f "$journal/commit" # the sources have changed during the run, so the next one discards it
+    elif (($2 > 0)) || ! is_preparation "$1"; then
         copy_result "${job_files[$1]}" "$(kept_file "$1")"
     fi
 }
 
-# Restores the results of the jobs that have ended, and prints them again. For a new run, it creates the folder.
+# The folders belong to the owner of the logs, who must be able to discard a run that root has left.
+create_journal() {
+    mkdir -p "${suites[@]/#/$journal/}" && describe_options >"$journal/options" && echo "$journal_commit" >"$journal/commit" &&
+        chown -R "$(stat -c %u "$logs")" "$UNFINISHED"
+}
+
+# Restores the results of the jobs that have ended, and prints them again.
 open_journal() {
     local job ended=()
     [ -n "$journal" ] || return 0
     if [ ! -d "$journal" ]; then
-        mkdir -p "$journal" && describe_options >"$journal/options" && clean_commit >"$journal/commit"
+        create_journal
         return
     fi
     for job in "${!job_files[@]}"; do
-        [ ! -e "$(kept_file "$job").counts" ] || ended+=("$job")
+        [ ! -s "$(kept_file "$job").counts" ] || ended+=("$job")
     done
     echo "continuing the interrupted run, in which ${#ended[@]} of ${#job_files[@]} jobs have ended; to start again, delete $journal"
     for job in "${ended[@]}"; do

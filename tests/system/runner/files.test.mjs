@@ -17,6 +17,12 @@ test('each test file of tests/system is named by a suite, or by the run script o
   assert.deepEqual(files.filter((path) => !named.includes(path)), []);
 });
 
+test('each line of seconds.txt has two times and a job', () => {
+  const lines = readFileSync('tests/suites/seconds.txt', 'utf8').split('\n').filter((line) => line.trim() && !line.startsWith('#'));
+  assert.ok(lines.length > 0);
+  assert.deepEqual(lines.filter((line) => !/^\s*\d+\s+(-|\d+(\.\d+)?)\s+[a-z]/.test(line)), []);
+});
+
 test('the jobs of the suite "forward" are the files that export cases', () => {
   const script = 'preset=dev; . tests/suites/forward.sh; printf "%s\\n" "${jobs[@]}"';
   const jobs = execFileSync('bash', ['-c', script], { encoding: 'utf8' }).trim().split('\n');

@@ -75,6 +75,7 @@ test('the parts of a libcheck program run each of its tests once', () => {
   const { stdout, total } = run(files('unit.{1..2}of2'), ['a']);
   assert.equal(total, '5 passed, 0 failed, 0 skipped', stdout);
   assert.equal(run(files('unit.{1..2}of2'), ['a', '--only', 'times_out']).total, '1 passed, 0 failed, 0 skipped');
+  assert.equal(run(files('unit'), ['a'], { TEST_PART: '1of2' }).total, '5 passed, 0 failed, 0 skipped');
   assert.match(run(files('unit.3of2'), ['a']).stdout, /TEST_PART is "3of2"/);
 });
 

@@ -48,6 +48,7 @@ test('on two cores, the compute phase runs 2 jobs at a time', () => assertAtATim
 for (const [name, limit, definition, seconds, count = 2] of [
   ['light jobs', 8, 'phase=system', measured(20)],
   ['heavy jobs', 2, 'phase=system', measured(60)],
+  ['heavy jobs of a file with tabs and CRLF', 2, 'phase=system', `${measured(60)}9000 1 a:idle\n`.replaceAll(' ', '\t').replaceAll('\n', ' \r\n')],
   ['heavy jobs on four cores', 5, 'phase=system', measured(60), 4],
   ['jobs that need more than the machine has', 1, 'phase=system', measured(300)],
   ['jobs that only wait', 12, 'phase=system', measured(0)],

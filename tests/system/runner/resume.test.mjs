@@ -1,7 +1,7 @@
 // An interrupted `all` or `long` continues on the same commit, and never hides a failure.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { copyRunner, runIn } from './copy.mjs';
@@ -91,6 +91,38 @@ test('results of uncommitted changes do not count for the commit', (t) => {
   const checkout = interrupted(t, { beforeRun: ({ write }) => write('new.c') });
   rmSync(checkout.path('new.c'));
   assert.deepEqual(checkout.run(['all']).jobs, EVERY_JOB);
+  checkout.write('new.c');
+  assert.match(checkout.run(['all']).stdout, /^this run cannot be continued after an interruption, because 'git status' shows changes/m);
+});
+
+test('results do not count for the commit if the sources were edited during the run', (t) => {
+  const checkout = interrupted(t, { files: { 'b.sh': 'phase=compute; run() { [ ! -e build/broken ] || touch new.c; check b true; }' } });
+  rmSync(checkout.path('new.c'));
+  assert.deepEqual(checkout.run(['all']).jobs, EVERY_JOB);
+});
+
+test('results do not count for a commit that was made during the build', (t) => {
+  const commit = 'git -c user.name=test -c user.email=test@example.com commit --quiet --allow-empty --message=second';
+  const checkout = interrupted(t, { files: { 'b.sh': `builds=(client); run() { check b true; }` }, env: { 'BASH_FUNC_npm%%': `() { [ ! -e build/broken ] || ${commit}; }` } });
+  assert.deepEqual(checkout.run(['all']).jobs, EVERY_JOB);
+});
+
+test('a job runs again if a power cut has emptied its result', (t) => {
+  const checkout = interrupted(t);
+  checkout.write('build/tests/unfinished/all/a/bad.counts');
+  assert.deepEqual(checkout.run(['all']).jobs, ['bad', 'stop', 'late']);
+});
+
+test('the owner of the logs can discard a run that root has left', { skip: process.getuid() !== 0 && 'it needs root' }, (t) => {
+  const checkout = interrupted(t, {
+    beforeRun({ path }) {
+      mkdirSync(path('build/tests'));
+      chownSync(path('build/tests'), 1000, 1000);
+      chmodSync(path('.'), 0o755);
+    },
+  });
+  execFileSync('rm', ['-r', checkout.path('build/tests/unfinished')], { uid: 1000, gid: 1000 });
+  assert.ok(!existsSync(checkout.path('build/tests/unfinished')));
 });
 
 test('an interrupted ci runs every job again', (t) => {
