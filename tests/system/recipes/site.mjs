@@ -29,9 +29,10 @@ let firstUid = 40_000;
 class Shell {
   constructor(host, user) {
     const home = `/run/home/${user}`;
+    const asUser = user === 'root' ? [] : ['setpriv', `--reuid=${user}`, `--regid=${user}`, '--init-groups', '--inh-caps=-all'];
     this.host = host;
-    this.prefix = ['nsenter', `--target=${host.holder.pid}`, '--mount', '--uts',
-      'setpriv', `--reuid=${user}`, `--regid=${user}`, '--init-groups', '--inh-caps=-all',
+    // This continues the nsenter command of the host's network. Each further program would slow down every command.
+    this.prefix = [`--target=${host.holder.pid}`, '--mount', '--uts', ...asUser,
       'env', '--ignore-environment', `--chdir=${home}`, `HOME=${home}`, 'PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
       'PM2_DISABLE_VERSION_CHECK=1'];
   }
@@ -98,7 +99,14 @@ class Host {
   async startGateway(port = 3000, healthPath = '/health') {
     const gateway = this.root.start(`gateway-${port}`, `PORT=${port} HEALTH_PATH=${healthPath} exec node /run/tools/gateway.mjs`);
     this.gateways.set(port, gateway);
+    await until(`a gateway on port ${port} of ${this.name}`, () => this.#listensOn(port));
     await eventually(() => this.root.run(`curl -s http://127.0.0.1:${port}/`));
+  }
+
+  /** Starts no program, so it is cheap to repeat. */
+  #listensOn(port) {
+    const listener = new RegExp(`:0*${Number(port).toString(16)} 0+:0000 0A `, 'i');
+    return ['tcp6', 'tcp'].some((table) => listener.test(readFileSync(`/proc/${this.holder.pid}/net/${table}`, 'utf8')));
   }
 
   stopGateway(port = 3000) {
@@ -139,19 +147,19 @@ class Host {
 
   /**
    * Also ends what the page's commands left in the background, such as the daemon of pm2. It looks again until it finds no
-   * new process, because nginx's master replaces a worker that is killed before it.
+   * new process, because nginx's master replaces a worker that is killed before it. Returns the PIDs that it has killed.
    */
-  halt(killed = []) {
-    if (!this.net) return;
-    const pids = run('ip', ['netns', 'pids', this.net.name]).split('\n').filter((pid) => pid && !killed.includes(pid));
+  halt(spared = []) {
+    if (!this.net) return [];
+    const pids = run('ip', ['netns', 'pids', this.net.name]).split('\n').map(Number).filter((pid) => pid && !spared.includes(pid));
     for (const pid of pids) {
       try {
-        process.kill(Number(pid), 'SIGKILL');
+        process.kill(pid, 'SIGKILL');
       } catch (error) {
         if (error.code !== 'ESRCH') throw error;
       }
     }
-    if (pids.length > 0) this.halt([...killed, ...pids]);
+    return pids.length > 0 ? [...pids, ...this.halt([...spared, ...pids])] : [];
   }
 }
 
