@@ -5,6 +5,7 @@ import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { followListenRemedy, openPort, printed, renewCertificate, withNeighbour } from './remedies.mjs';
+import { shareHosts } from './shared-trial.mjs';
 import {
   byHand, changesNothing, commandOf, firewall, inSiteFile, meetsPrerequisites, refuses, RELOAD, servesAtOldAddresses, STOP_NGINX, succeeds, trial,
   useCertificate,
@@ -147,8 +148,10 @@ async function tryRow(site, culprit, [action, ...expected]) {
   await meetsPrerequisites(host);
 }
 
+const sharedTrial = shareHosts({ hosts: 2 });
+
 describe('the command refuses, and changes nothing', SIDE_BY_SIDE, () => {
-  trial('wrong arguments', { hosts: 2 }, async ([host]) => {
+  sharedTrial('wrong arguments', async ([host]) => {
     await meetsPrerequisites(host);
     for (const [options, ...problems] of BAD_OPTIONS) await refuses(host, options, ...problems);
   });
@@ -194,18 +197,18 @@ describe('the command refuses, and changes nothing', SIDE_BY_SIDE, () => {
     await host.root.run('test -s /run/late');
   });
 
-  trial("another host's closed port 80 gets a note", { hosts: 2 }, async ([host, other], site) => {
+  sharedTrial("another host's closed port 80 gets a note", async ([host, other], site) => {
     await other.root.run(firewall('tcp dport 80'));
     const output = await succeeds(host, { check: true }, /^note: 10\.0\.0\.2 does not respond on port 80\. .* open that port in its firewall/);
     await openPort('tcp', /on port (\d+)/)(other, output);
     await servesAtOldAddresses(site);
   });
 
-  for (const [name, ...row] of ON_THIS_HOST) trial(name, { hosts: 2 }, ([host], site) => tryRow(site, host, row));
+  for (const [name, ...row] of ON_THIS_HOST) sharedTrial(name, ([host], site) => tryRow(site, host, row));
 
-  for (const [name, ...row] of ON_ANOTHER_HOST) trial(`another host: ${name}`, { hosts: 2 }, ([, other], site) => tryRow(site, other, row));
+  for (const [name, ...row] of ON_ANOTHER_HOST) sharedTrial(`another host: ${name}`, ([, other], site) => tryRow(site, other, row));
 
-  trial('an include of conf.d is found however it is spelled, and one of its parent is not', { hosts: 2 }, async ([host], site) => {
+  sharedTrial('an include of conf.d is found however it is spelled, and one of its parent is not', async ([host], site) => {
     const include = (pattern) => host.root.run(`sed -i 's|include [^;]*|include ${pattern}|' /etc/nginx/nginx.conf; ${RELOAD}`);
     await host.root.run('ln -s conf.d /etc/nginx/sites');
     for (const pattern of ['conf.d/[^.]*.conf', '../nginx/conf.d//*', 'sites/*.conf', '"/etc/nginx/conf*/*.conf"', './conf.d/*.conf']) {
@@ -235,7 +238,7 @@ describe('the command refuses, and changes nothing', SIDE_BY_SIDE, () => {
     await api.end();
   });
 
-  trial('a UDP listener on the site\'s port gets a note, and is no problem', { hosts: 2 }, async ([host]) => {
+  sharedTrial('a UDP listener on the site\'s port gets a note, and is no problem', async ([host]) => {
     await listen('udp', 443)(host);
     await changesNothing(host, () => succeeds(host, { check: true }, /^note: other listens on UDP port 443, .*Turn HTTP\/3 off: .*POST twice/));
     await meetsPrerequisites(host, { site: 'http://shop.example.com' });

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { followListenSection, openPort, printed, renewCertificate, runCommand, withNeighbour } from './remedies.mjs';
+import { shareCluster } from './shared-trial.mjs';
 import {
   doctorPrints, fails, firewall, inConfig, inSiteFile, isRepaired, RELOAD, setUp, setUpAtOnce, STOP_NGINX, trial, untilDiagnosed, useCertificate,
 } from './trial.mjs';
@@ -127,11 +128,12 @@ const MISTAKES = [
     restoreAddresses],
 ];
 
+const sharedTrial = shareCluster({}, setUpAtOnce);
+
 describe('a mistake after the setup is not silent', SIDE_BY_SIDE, () => {
   for (const [name, action, ...stages] of MISTAKES) {
     const remedy = typeof stages.at(-1) === 'function' && stages.pop();
-    trial(name, {}, async (hosts, site) => {
-      await setUpAtOnce(site);
+    sharedTrial(name, async (hosts, site) => {
       await doctorPrints(hosts[0], 0, /the relay path through 3 hosts works/);
       let affected = [];
       const outputs = [];

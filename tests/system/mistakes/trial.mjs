@@ -6,6 +6,8 @@ import { eventually } from '../../support/wait.mjs';
 import { bootHosts, installFiles, paste, untilSettled } from '../recipes/first-page.mjs';
 import { Site } from '../recipes/site.mjs';
 
+export const TIMEOUT_MS = 600_000;
+
 /** What the command may change: files, and enabled and running units. */
 const STATE = `find /etc/glbpd /etc/nginx /etc/default /etc/systemd -type f -exec sha256sum {} + | sort -k 2
   for unit in glbpd glbpd-{forward,handover,drain@bff}; do
@@ -148,6 +150,18 @@ export async function doctorPrints(host, code, ...patterns) {
   return untilDiagnosed(async () => assertResult(await host.root.attempt('glbpctl doctor'), code, patterns));
 }
 
+/** Boots the hosts of a variation of `trial()`. */
+export async function startSite(site, { hosts = 3, before = ':' }) {
+  await bootHosts(site, hosts);
+  site.share('key', `${site.key}\n`);
+  await site.each(async (host) => {
+    await installFiles(host);
+    await host.root.run('cat /run/logs/ca.crt >/etc/ssl/certs/ca-certificates.crt');
+    await (typeof before === 'string' ? host.root.run(before) : before(host));
+    await host.root.run('nginx');
+  });
+}
+
 /**
  * Calls `story(hosts, site)` with hosts that have glbpd installed, and run nginx and a BFF. The variation may have:
  *   hosts      how many there are, 3 by default
@@ -155,20 +169,13 @@ export async function doctorPrints(host, code, ...patterns) {
  *   options    the options that differ from those of docs/modes/setup.md
  *   skip       why the trial cannot run
  */
-export function trial(name, { hosts: count = 3, before = ':', options, skip }, story) {
-  test(name, { timeout: 600_000, skip }, async (t) => {
-    const site = Object.assign(new Site(), { options });
+export function trial(name, variation, story) {
+  test(name, { timeout: TIMEOUT_MS, skip: variation.skip }, async (t) => {
+    const site = Object.assign(new Site(), { options: variation.options });
     t.after(() => site.remove());
-    const hosts = await bootHosts(site, count);
-    site.share('key', `${site.key}\n`);
     try {
-      await site.each(async (host) => {
-        await installFiles(host);
-        await host.root.run('cat /run/logs/ca.crt >/etc/ssl/certs/ca-certificates.crt');
-        await (typeof before === 'string' ? host.root.run(before) : before(host));
-        await host.root.run('nginx');
-      });
-      await story(hosts, site);
+      await startSite(site, variation);
+      await story(site.hosts, site);
     } catch (error) {
       throw new Error(`${error.stack}\n${site.logs()}`, { cause: error });
     }

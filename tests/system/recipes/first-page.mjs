@@ -41,6 +41,12 @@ export function addStandIns(host) {
     sed -i '/ ${host.name}$/s/^[0-9.]*/127.0.1.1/' /etc/hosts`);
 }
 
+/** Starts the BFF as the unit `bff`. */
+export async function startBff(host) {
+  await host.startGateway();
+  await host.root.run(`echo ${host.gateways.get(3000).pid} >/run/bff.pid`);
+}
+
 /** Writes nginx's files, and starts the BFF. */
 async function prepare(host) {
   await addStandIns(host);
@@ -60,8 +66,7 @@ async function prepare(host) {
       location / { default_type text/html; return 200 '<!doctype html><title>shop</title>'; }
       location /api/ { proxy_pass http://127.0.0.1:3000; }
     }`);
-  await host.startGateway();
-  await host.root.run(`echo ${host.gateways.get(3000).pid} >/run/bff.pid`);
+  await startBff(host);
 }
 
 /** Boots hosts that run a BFF, and have nginx's files. */
