@@ -5,6 +5,7 @@ import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { printed, runCommand } from './remedies.mjs';
+import { shareCluster } from './shared-trial.mjs';
 import { firewall, inConfig, inSiteFile, isRepaired, RELOAD, setUp, STOP_NGINX, trial, untilDiagnosed } from './trial.mjs';
 
 /** @typedef {import('./remedies.mjs').Remedy} Remedy */
@@ -121,7 +122,7 @@ const guardedBy = (rule, status, finding) => ({
   },
 });
 
-/** Each has hosts of its own, because three outages in a row are a finding too. */
+/** Each gets new agents, because three outages in a row are a finding too. */
 const CHECKS = {
   'a login stops a check': [guardedBy('auth_basic shop; auth_basic_user_file /dev/null;', 401, /probably needs a login; exempt it from authentication/)],
   'a deny rule stops a check': [guardedBy('deny all;', 403, /nginx's allow and deny; let this host request the path/)],
@@ -131,17 +132,27 @@ const CHECKS = {
 
 const doctor = async ({ root }) => (await root.attempt('glbpctl doctor')).output;
 
+/** @type {(site: import('../recipes/site.mjs').Site, rows: Row[]) => Promise<void>} */
+async function followRemedies(site, rows) {
+  const [, host] = site.hosts;
+  for (const { finding, cause, remedy } of rows) {
+    await (typeof cause === 'string' ? host.root.run(cause) : cause(host));
+    await remedy(host, await untilDiagnosed(async () => printed(await doctor(host), new RegExp(`^(.*${finding.source}.*)`, 'm'))));
+    await untilDiagnosed(async () => assert.doesNotMatch(await doctor(host), finding));
+    await isRepaired(site);
+  }
+}
+
+const sharedTrial = shareCluster({ hosts: 2 }, (site) => setUp(site.hosts));
+
 describe('a remedy of doctor ends its finding, and the site still serves', SIDE_BY_SIDE, () => {
-  for (const [name, rows] of Object.entries({ firewalls: FIREWALLS, units: UNITS, ...CHECKS })) {
+  // These keep the roles that the order of the setup gives the hosts. On shared hosts, either may lead.
+  for (const [name, rows] of Object.entries({ firewalls: FIREWALLS, units: UNITS })) {
     trial(name, { hosts: 2 }, async (hosts, site) => {
-      const [, host] = hosts;
       await setUp(hosts);
-      for (const { finding, cause, remedy } of rows) {
-        await (typeof cause === 'string' ? host.root.run(cause) : cause(host));
-        await remedy(host, await untilDiagnosed(async () => printed(await doctor(host), new RegExp(`^(.*${finding.source}.*)`, 'm'))));
-        await untilDiagnosed(async () => assert.doesNotMatch(await doctor(host), finding));
-        await isRepaired(site);
-      }
+      await followRemedies(site, rows);
     });
   }
+
+  for (const [name, rows] of Object.entries(CHECKS)) sharedTrial(name, (_, site) => followRemedies(site, rows));
 });
