@@ -4,7 +4,7 @@
 
 # How many percent of the cores the jobs may use together, and how many while one of them has time limits.
 # The rest is for their peaks, and for what their CPU time omits: daemons, and the kernel's threads.
-BUDGET=85 TIMED_BUDGET=70
+BUDGET=90 TIMED_BUDGET=75
 # The CPU time of a job also omits a browser's renderers, because the job does not wait for them. They add about this many percent.
 RENDERERS=50
 # This keeps a large machine within the kernel's default tables.

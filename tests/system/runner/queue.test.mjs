@@ -46,16 +46,16 @@ const measured = (share, suite = 'a') => Array.from({ length: 15 }, (_, i) => `1
 test('on two cores, the compute phase runs 2 jobs at a time', () => assertAtATime(2, 'phase=compute'));
 
 for (const [name, limit, definition, seconds, count = 2] of [
-  ['light jobs', 8, 'phase=system', measured(20)],
-  ['heavy jobs', 2, 'phase=system', measured(60)],
-  ['heavy jobs of a file with tabs and CRLF', 2, 'phase=system', `${measured(60)}9000 1 a:idle\n`.replaceAll(' ', '\t').replaceAll('\n', ' \r\n')],
-  ['heavy jobs on four cores', 5, 'phase=system', measured(60), 4],
+  ['light jobs', 9, 'phase=system', measured(20)],
+  ['heavy jobs', 3, 'phase=system', measured(60)],
+  ['heavy jobs of a file with tabs and CRLF', 3, 'phase=system', `${measured(60)}9000 1 a:idle\n`.replaceAll(' ', '\t').replaceAll('\n', ' \r\n')],
+  ['heavy jobs on four cores', 6, 'phase=system', measured(60), 4],
   ['jobs that need more than the machine has', 1, 'phase=system', measured(300)],
   ['jobs that only wait', 12, 'phase=system', measured(0)],
   ['light jobs with time limits', 7, 'timed=(all)', measured(20)],
-  ['light jobs with a browser', 5, 'packages=(chromium)', measured(20)],
-  ['unmeasured jobs of a heavy suite', 2, 'phase=system', '100 60 a:other\n100 - a:1\n100 1 a:prepare\n100 1 b'],
-  ['jobs of an unmeasured suite', 5, 'phase=system', ''],
+  ['light jobs with a browser', 6, 'packages=(chromium)', measured(20)],
+  ['unmeasured jobs of a heavy suite', 3, 'phase=system', '100 60 a:other\n100 - a:1\n100 1 a:prepare\n100 1 b'],
+  ['jobs of an unmeasured suite', 6, 'phase=system', ''],
 ]) {
   test(`${name} run ${limit} at a time`, () => assertAtATime(limit, definition, { 'seconds.txt': seconds }, cores(count)));
 }
@@ -122,8 +122,8 @@ test('urgent jobs start first, and then the longest', () => {
 test('a file runs one case at a time in a full queue, and several when it is alone', () => {
   const files = { 'a.sh': 'jobs=({1..5}); run() { echo $GLBP_JOBS >&3; check a true; }' };
   assert.deepEqual(trace(run(files, ['a'], cores(2))), ['1', '1', '1', '1', '1']);
-  assert.deepEqual(trace(run(files, ['a:3'], cores(2))), ['5']);
-  assert.deepEqual(trace(run({ ...files, 'seconds.txt': measured(60) }, ['a:3'], cores(2))), ['2']);
+  assert.deepEqual(trace(run(files, ['a:3'], cores(2))), ['6']);
+  assert.deepEqual(trace(run({ ...files, 'seconds.txt': measured(60) }, ['a:3'], cores(2))), ['3']);
 });
 
 test('a failed preparation is one failure, and its jobs do not run', () => {
